@@ -326,6 +326,12 @@ func BackupsWithCopies(tx store.Tx, cluster string) ([]Backup, error) {
 	return chosenBackups(tx, cluster, backupstore.WithCopies)
 }
 
+// MissingBackups returns the backups of a cluster that weren't on their node when alsbot last looked, oldest first.
+func MissingBackups(tx store.Tx, cluster string) ([]Backup, error) {
+	chosen, err := chosenBackups(tx, cluster, backupstore.Missing())
+	return slices.DeleteFunc(chosen, func(b Backup) bool { return b.Seen != backups.Missing }), err
+}
+
 // chosenBackups returns the backups of a cluster that pass the filter, oldest first. It sets Held in those that retention must keep
 // because a run needs them, such as the source of a running restore.
 // A damaged record doesn't hide the backups that were read: they are returned along with the error.

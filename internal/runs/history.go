@@ -268,7 +268,7 @@ func (l *Ledger) Files(ctx context.Context, req model.Request) (files []Backup, 
 // RestoreTime returns how long the last test restore of a backup of the whole cluster took, or 0 if none is on record.
 func RestoreTime(tx store.Tx, cluster string) (time.Duration, error) {
 	var last Backup
-	err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
+	err := backupstore.Scan(tx, store.Range{Prefix: cluster + "/"}, backupstore.Timed, func(_ string, b Backup) bool {
 		isTimedRestore := b.RestoreTook > 0 && b.Whole()
 		if isTimedRestore && b.Restored.After(last.Restored) {
 			last = b

@@ -29,7 +29,7 @@ func (r *Run) isStoredInParts() bool {
 	const fewBackups, fewSeries = 100, 10
 	// A series is one thing that is backed up on one host, such as a database.
 	hasManySeries := r.Plan != nil && len(r.Plan.Series) > fewSeries
-	hasManyBackups := len(r.Cluster.History.Archives) > fewBackups || hasManySeries
+	hasManyBackups := len(r.Cluster.History.Archives)+r.Cluster.History.Older > fewBackups || hasManySeries
 	isLargeBackup := r.Cluster.IsHosts() && hasManyBackups
 	isLargeReport := r.Verdict != nil && len(r.Verdict.Data.Night) > pieceSize
 	return r.Cluster.IsLarge() || isLargeBackup || isLargeReport

@@ -208,7 +208,17 @@ func completeFinal(tx store.Tx, r *Run, hasNewState bool) error {
 
 	r.completeCause()
 	r.completeAdvice()
+	r.dropListedBackups()
 	return nil
+}
+
+// dropListedBackups removes the records of all backups from an ended run of `backups`, and keeps their number. Only its verdict needed
+// them, and on many hosts they would make each later reading of the run slow.
+func (r *Run) dropListedBackups() {
+	if r.Request.Operation == backup.List.Name {
+		r.Cluster.History.Older += len(r.Cluster.History.Archives)
+		r.Cluster.History.Archives = nil
+	}
 }
 
 // enterState writes what follows from a run's new state. It has the run's Slack message updated through the outbox. Then it notes the

@@ -74,6 +74,10 @@ func decodeCompressed(compressed io.Reader, value any) error {
 	if err != nil {
 		return err
 	}
+
+	if unmarshaler, ok := value.(json.Unmarshaler); ok { // json.Unmarshal would read the text twice before it calls the method.
+		return unmarshaler.UnmarshalJSON(text)
+	}
 	return json.Unmarshal(text, value)
 }
 

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
 	"alsbot/sim/enginetest"
@@ -140,7 +141,8 @@ func TestRecordsOfBothNames(t *testing.T) {
 	}
 	if err := st.View(t.Context(), func(tx store.Tx) error {
 		last, err := runs.LastChange(tx, "prod-eu")
-		old, bad := runs.OldCode(tx, "prod-eu")
+		machines, bad := machinestore.Of(tx, "prod-eu")
+		old := leftroles.OldCode(machines)
 		list, worse := runs.Backups(tx, "prod-eu")
 		other, worst := runs.Backups(tx, "prod-2")
 		nightly, _, wrong := runs.Schedules.Get(tx, "nightly")

@@ -7,18 +7,8 @@ import (
 	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/planning/oldcode"
 	"alsbot/internal/records/leftroles"
-	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
-
-// OldCode returns the roles of a cluster that still run the code from before a patch, according to the records of its machines.
-func OldCode(tx store.Tx, cluster string) ([]model.OldCode, error) {
-	machines, err := machinestore.Of(tx, cluster)
-	if err != nil {
-		return nil, err
-	}
-	return leftroles.OldCode(machines), nil
-}
 
 // RecordRestarts updates the list of ALS roles that still run the code from before a patch. It removes the roles that were restarted
 // or removed without alsbot, according to the results of the commands that just inspected the cluster.

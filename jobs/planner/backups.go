@@ -314,14 +314,14 @@ func (p *Planner) findMissingBackups(ctx context.Context, op model.Operation, r 
 		Now: time.Now().UTC().Round(0)}
 
 	err := p.Store.View(ctx, func(tx store.Tx) error {
-		recorded, err := runs.Backups(tx, c.Name)
+		missing, err := runs.MissingBackups(tx, c.Name)
 		if err != nil {
 			return err
 		}
 
-		for _, b := range recorded {
+		for _, b := range missing {
 			mayBeUsed := isOwnCluster || mayUseLatestBackup(op, r.Request, c.Name) || slices.Contains(r.Request.Args, b.Run)
-			if b.Seen == backups.Missing && mayBeUsed {
+			if mayBeUsed {
 				cluster.History.Archives = append(cluster.History.Archives, b)
 			}
 		}

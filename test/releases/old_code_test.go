@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/records/leftroles"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/sim/sweep"
@@ -50,8 +51,7 @@ func TestOldCodeMovesToItsMachines(t *testing.T) {
 			s.check(errors.Join(st.Update(t.Context(), func(tx store.Tx) (err error) {
 				s.check(machinestore.Register(tx, map[machine.Name]machine.ID{{Cluster: "prod", Node: model.Core}: "the core"}))
 				machines, err = machinestore.Of(tx, "prod")
-				s.check(err)
-				list, err = runs.OldCode(tx, "prod")
+				list = leftroles.OldCode(machines)
 				return err
 			}), st.Close()))
 

@@ -26,6 +26,8 @@ import (
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
+	"alsbot/internal/records/leftroles"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/surveystore"
 	"alsbot/internal/runs"
 	"alsbot/internal/text/prose"
@@ -100,6 +102,8 @@ type Cluster struct {
 	// Coverage contains the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
+	// machines contains the states of the cluster's machines, which several parts of a reading need.
+	machines machine.Cluster
 	// stored contains the facts that are passed to the list of problems exactly as they were read.
 	stored problem.Facts
 	// away contains the muted hosts that don't answer, and answeringOS is the operating system's reading of the other hosts.
@@ -235,7 +239,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 		if err != nil {
 			return nil, err
 		}
-		if err := c.AddReadings(tx); err != nil {
+		if err := c.addReadings(tx); err != nil {
 			return nil, err
 		}
 		if c.Coverage, err = surveystore.Read(tx, cfg, in); err != nil {
@@ -310,9 +314,10 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, unresponsiv
 
 	c.Lost, err = lostRuns(tx, c.Name)
 	errs = append(errs, err)
-	c.OldCode, err = runs.OldCode(tx, c.Name)
+	c.machines, err = machinestore.States(tx, c.Name)
 	errs = append(errs, err)
-	c.Items, err = OpenItems(tx, cfg, in)
+	c.OldCode = leftroles.OldCode(c.machines.Records())
+	c.Items, err = openItemsOf(tx, cfg, in, c.machines)
 	errs = append(errs, err)
 	c.Unfinished, err = unfinished(tx, c.Name, now)
 	errs = append(errs, err)

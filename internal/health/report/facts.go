@@ -10,7 +10,6 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/records/copystore"
-	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/records/readings"
 	"alsbot/store"
@@ -83,16 +82,11 @@ func (c *Cluster) readCheckResults(tx store.Tx, now time.Time) error {
 		return nil
 	}
 
-	machines, err := machinestore.States(tx, c.Name)
-	if err != nil {
-		return err
-	}
-
 	var failed readings.Event
 	if c.OS != nil {
 		failed = readings.Event{Run: c.OS.Failed, At: c.OS.FailedAt}
 	}
-	c.answeringOS = osReading(machines, c.answeringHosts(), failed, now)
+	c.answeringOS = osReading(c.machines, c.answeringHosts(), failed, now)
 	return nil
 }
 

@@ -16,7 +16,7 @@ import (
 // addForecast works out whether schedules will do a cluster's waiting updates, reboots and restarts in time, and stores the result in c.
 // c has to contain the last known patches and updates already. If nothing waits, it reads no schedules.
 func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
-	work := append(rd.workOfItems(in, c), c.waitingPatches()...)
+	work := append(rd.workOfItems(c), c.waitingPatches()...)
 	if len(work) == 0 {
 		return
 	}
@@ -27,17 +27,15 @@ func (rd *scheduledChangeReader) addForecast(in config.Cluster, c *Cluster) {
 
 // workOfItems returns the updates, reboots and restarts that a cluster's machines still need. It omits the muted hosts that don't answer,
 // and the operating system of ALS nodes, which is no part of the cluster's health.
-func (rd *scheduledChangeReader) workOfItems(in config.Cluster, c *Cluster) (work []forecast.Work) {
+func (rd *scheduledChangeReader) workOfItems(c *Cluster) (work []forecast.Work) {
 	if len(c.Items) == 0 {
 		return nil
 	}
 
-	machines, err := machinestore.States(rd.tx, in.Name)
-	rd.noteError(err)
 	for _, item := range c.Items {
 		isOnAnsweringHost := c.IsHosts() && !c.isKnownAway(item.Node)
 		if isOnAnsweringHost || item.ALS != nil {
-			work = append(work, forecast.WorkOf(item, machines[item.Node])...)
+			work = append(work, forecast.WorkOf(item, c.machines[item.Node])...)
 		}
 	}
 

@@ -33,7 +33,11 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 	if err != nil {
 		return nil, err
 	}
+	return openItemsOf(tx, cfg, in, machines)
+}
 
+// openItemsOf is OpenItems for a caller that has read the states of the machines.
+func openItemsOf(tx store.Tx, cfg *config.Config, in config.Cluster, machines machine.Cluster) ([]machine.ShownItem, error) {
 	items := machines.Items(in.HostNames(), in.Roll.Ignore)
 	suspects, err := suspectItems(tx, in, machines)
 	if err != nil {

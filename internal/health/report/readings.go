@@ -95,7 +95,15 @@ func readingsOf(tx store.Tx, cluster string) (readings.Cluster, error) {
 }
 
 // AddReadings loads what alsbot last saw of the cluster: its roles, its patches, the operating system's updates, and maintenance mode.
-func (c *Cluster) AddReadings(tx store.Tx) error {
+func (c *Cluster) AddReadings(tx store.Tx) (err error) {
+	if c.machines, err = machinestore.States(tx, c.Name); err != nil {
+		return err
+	}
+	return c.addReadings(tx)
+}
+
+// addReadings is AddReadings for a cluster that has the states of its machines.
+func (c *Cluster) addReadings(tx store.Tx) error {
 	now := time.Now()
 	cluster, err := readingsOf(tx, c.Name)
 	if err != nil {
@@ -109,18 +117,13 @@ func (c *Cluster) AddReadings(tx store.Tx) error {
 		}
 	}
 
-	machines, err := machinestore.States(tx, c.Name)
-	if err != nil {
-		return err
-	}
-
 	c.Roles = shownReading(stored[model.SubjectRoles], now)
 	c.Patches = shownReading(stored[model.SubjectPatches], now)
 	c.Mode = shownReading(stored[readings.Mode], now)
-	c.OS = osReading(machines, c.Hosts, stored[readings.OS].Failed(now), now)
-	c.SourcePackages = waitingSources(machines, c.Hosts)
-	c.noteHosts(machines)
-	c.noteLaterFailure(machines, now)
+	c.OS = osReading(c.machines, c.Hosts, stored[readings.OS].Failed(now), now)
+	c.SourcePackages = waitingSources(c.machines, c.Hosts)
+	c.noteHosts(c.machines)
+	c.noteLaterFailure(c.machines, now)
 	return c.noteRunningChange(tx)
 }
 

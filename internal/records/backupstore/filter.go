@@ -26,6 +26,12 @@ func WithCopies(_ string, raw []byte) bool {
 // MadeBy chooses the backups of one operation.
 func MadeBy(operation string) Filter { return withField("operation", operation) }
 
+// Missing chooses the backups that weren't on their node when alsbot last looked, and those with a missing copy.
+func Missing() Filter { return withField("seen", backups.Missing) }
+
+// Timed chooses the backups for which the duration of a rehearsal is on record.
+func Timed(_ string, raw []byte) bool { return bytes.Contains(raw, []byte(`"restore_took":`)) }
+
 // withField chooses the records whose JSON contains a field with this name and this text as its value.
 func withField(name, value string) Filter {
 	quoted, _ := json.Marshal(value) // A string can always be encoded.
