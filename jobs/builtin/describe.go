@@ -3,6 +3,8 @@ package builtin
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,8 +93,8 @@ func resultLine(r runs.Run, approval *runs.Approval) string {
 // describeRun returns the record that `run ID` shows: the request, the approval, the steps, the outcome, and then the whole plan.
 //
 // waits says what a queued run waits for, elsewhere how the run's patches did on other clusters, and releases what acknowledging the run
-// would release. Each of them may be "".
-func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases string) string {
+// would release. Each of them may be "". isCondensed counts the uneventful steps instead of listing them.
+func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases string, isCondensed bool) string {
 	rec := &record{}
 	rec.add("run", r.ID)
 	rec.add("command", r.Text)
@@ -119,7 +121,7 @@ func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases
 		r.Steps = nil
 	}
 
-	describeSteps(rec, r)
+	describeSteps(rec, r, isCondensed)
 	describeOutcome(rec, r, waits, releases)
 
 	if r.Plan != nil {
@@ -128,8 +130,10 @@ func describeRun(r runs.Run, approval *runs.Approval, waits, elsewhere, releases
 	return strings.TrimRight(rec.String(), "\n")
 }
 
-// describeSteps adds a field for each step of a run to its record.
-func describeSteps(rec *record, r runs.Run) {
+// describeSteps adds a field for each step of a run to its record. With isCondensed, it only counts the steps that ended with 0 or haven't
+// begun.
+func describeSteps(rec *record, r runs.Run, isCondensed bool) {
+	counts := map[string]int{}
 	for i, step := range r.Steps {
 		state := stepState(step)
 		if r.Effect == model.Read && r.State == runs.Running { // The steps of a read-only command are stored only at its end.
@@ -137,7 +141,20 @@ func describeSteps(rec *record, r runs.Run) {
 		} else if r.MayHaveRun && !step.OnNode() { // A restore of the store may have lost the record of this step.
 			state = "not known"
 		}
-		rec.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", step.Step.Name, step.Step.Node, state))
+
+		mayBeCounted := isCondensed && step.Trouble == ""
+		switch {
+		case mayBeCounted && step.Exit != nil && *step.Exit == 0:
+			counts["exit 0"]++
+		case mayBeCounted && step.Exit == nil && step.Started.IsZero():
+			counts[state]++
+		default:
+			rec.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", step.Step.Name, step.Step.Node, state))
+		}
+	}
+
+	for _, state := range slices.Sorted(maps.Keys(counts)) {
+		rec.add("steps", fmt.Sprintf("%d of %d: %s", counts[state], len(r.Steps), state))
 	}
 }
 

@@ -145,7 +145,9 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 		}
 	}
 
-	ans.Pre = describeRun(r, approval, waits, others.Elsewhere, releases.Text)
+	// Slack shows only the beginning of a long record, and the steps of many hosts would push the outcome out of it.
+	isCondensed := c.By.Source == runs.FromSlack && r.Cluster.IsLarge()
+	ans.Pre = describeRun(r, approval, waits, others.Elsewhere, releases.Text, isCondensed)
 	return ans, nil
 }
 

@@ -54,9 +54,12 @@ func (rd *Reader) excerpt(ctx context.Context, id string, maxBytes int, dpkg pro
 	}
 
 	if len(r.Steps) > maxSteps && r.Cluster.IsLarge() {
-		size = r.Printed()
-		tail, _, _, err = rd.excerptOf(ctx, r, mostImportantSteps(r), maxBytes, dpkg)
-		return tail, size, false, err
+		chosen, err := rd.stepsForExcerpt(ctx, r, maxBytes)
+		if err != nil {
+			return nil, 0, false, err
+		}
+		tail, _, _, err = rd.excerptOf(ctx, r, chosen, maxBytes, dpkg)
+		return tail, r.Printed(), false, err
 	}
 
 	allSteps := make([]int, len(r.Steps))
@@ -70,9 +73,34 @@ func (rd *Reader) excerpt(ctx context.Context, id string, maxBytes int, dpkg pro
 // maxSteps is how many steps of a run on a large cluster share an excerpt.
 const maxSteps = 20
 
-// mostImportantSteps returns the indexes of the maxSteps steps whose output matters most: those that failed, and those that began last.
-// The most important step is last.
-func mostImportantSteps(r runs.Run) (indexes []int) {
+// stepsForExcerpt returns the indexes of the maxSteps most important steps, the most important last. In an ended run, it skips the steps
+// that printed nothing for people, as the checks at the end of a roll do.
+func (rd *Reader) stepsForExcerpt(ctx context.Context, r runs.Run, maxBytes int) (indexes []int, err error) {
+	candidates := stepsByImportance(r)
+	if !r.State.Final() { // The message of an open run asks at each update, so it can't afford to read the output of all steps.
+		return candidates[max(0, len(candidates)-maxSteps):], nil
+	}
+
+	for _, i := range slices.Backward(candidates) {
+		text, _, _, err := rd.excerptOfStep(ctx, r, i, maxBytes)
+		if err != nil {
+			return nil, err
+		}
+		if len(text) > 0 {
+			indexes = append(indexes, i)
+		}
+		if len(indexes) == maxSteps {
+			break
+		}
+	}
+
+	slices.Reverse(indexes)
+	return indexes, nil
+}
+
+// stepsByImportance returns the indexes of the steps that ran a command. Last come those whose output matters most: those that failed,
+// and before them those that began last.
+func stepsByImportance(r runs.Run) (indexes []int) {
 	for i := range r.Steps {
 		// Skip the steps that weren't sent, and those without a command, such as a pause.
 		if r.Steps[i].Sent && !r.Steps[i].Step.Turn.Waits() {
@@ -91,7 +119,7 @@ func mostImportantSteps(r runs.Run) (indexes []int) {
 		return -1
 	})
 
-	return indexes[len(indexes)-min(len(indexes), maxSteps):]
+	return indexes
 }
 
 // excerptOf returns about maxBytes from the end of what some steps of a run printed, labeled by step and node. indexes chooses the steps.

@@ -135,3 +135,15 @@ func TestAProcedureOnManyHostsKeepsItsTableForPrograms(t *testing.T) {
 		s.fitsPhone("the result", s.message(scene.Prod, id))
 	})
 }
+
+func TestTheRecordAndTheOutputOfALargeRollKeepWhatMatters(t *testing.T) {
+	sweep.Slow(t)
+	onSite(t, setup{budget: "100%"}, func(s site) {
+		s.Change("web30", func(h *crowd.Host) { h.SickAfterBoot = true })
+		id := s.start("os patch")
+		s.ends(id, runs.Failed, "web30")
+
+		s.says(s.Say(scene.Ann, "run "+id).Text, "on web30: ", ": exit 0", ": not run", "verdict")
+		s.says(s.Say(scene.Ann, "output "+id).Text, "Setting up library")
+	})
+}
