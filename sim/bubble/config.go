@@ -74,7 +74,7 @@ func (b *Bubble) loadText(text string) (*config.Config, error) {
 	if b.config.WithoutSlack {
 		text = slackKeys.ReplaceAllString(text, "")
 	}
-	path := filepath.Join(b.dir, "config.yaml")
+	path := b.ConfigFile()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the config: %w", err)
 	}
@@ -84,3 +84,6 @@ func (b *Bubble) loadText(text string) (*config.Config, error) {
 	}
 	return cfg, err
 }
+
+// ConfigFile returns the path of alsbot's config.
+func (b *Bubble) ConfigFile() string { return filepath.Join(b.dir, "config.yaml") }

@@ -118,12 +118,19 @@ func (b *Bubble) Do(command string) reply.Answer {
 // Get returns alsbot's answer to a request on its socket, such as /metrics.
 func (b *Bubble) Get(path string) []byte {
 	b.t.Helper()
-	answer := httptest.NewRecorder()
-	b.process().Local.ServeHTTP(answer, httptest.NewRequestWithContext(b.t.Context(), http.MethodGet, path, nil))
+	answer := b.Serve(httptest.NewRequestWithContext(b.t.Context(), http.MethodGet, path, nil))
 	if answer.Code != http.StatusOK {
 		b.t.Fatalf("%s: %d %s", path, answer.Code, answer.Body)
 	}
 	return answer.Body.Bytes()
+}
+
+// Serve passes a request to the handler of alsbot's socket.
+func (b *Bubble) Serve(r *http.Request) *httptest.ResponseRecorder {
+	b.t.Helper()
+	answer := httptest.NewRecorder()
+	b.process().Local.ServeHTTP(answer, r.WithContext(b.t.Context()))
+	return answer
 }
 
 // SetGroup sets the members of a user group: S0OPS or S0LEADS.

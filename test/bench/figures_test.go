@@ -49,7 +49,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
 		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},
 		{"undo", keepAndUndo, false}, {"repair", automaticRepair, false}, {"weeks", idleWeeks, false},
-		{"problems", listOfManyProblems, false},
+		{"problems", listOfManyProblems, false}, {"commands", commandsOnAFleet, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {

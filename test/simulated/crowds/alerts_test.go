@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
-	"syscall"
 	"testing"
 	"time"
 
@@ -65,13 +64,7 @@ func TestManyHostsThatFailAtOnceMakeOneMessage(t *testing.T) {
 		if len(all) != 1 || len(all[0].Text()) > 1000 {
 			t.Errorf("the channel has:\n%s", s.Transcript())
 		}
-		processor := func() float64 {
-			var use syscall.Rusage
-			if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {
-				t.Fatal(err)
-			}
-			return time.Duration(use.Utime.Nano() + use.Stime.Nano()).Seconds()
-		}
+		processor := func() float64 { return s.processorTime().Seconds() }
 		const lists = 20
 		before := processor()
 		for range lists {
