@@ -102,8 +102,8 @@ func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		return
 	}
 
-	// Follows is true if the command started a run whose message appears here at once, so no answer is needed. But while Slack accepts
-	// no messages, the answer is the only sign that the command arrived.
+	// Follows is true if a message with the same news, such as that of a new run, appears here at once, so no answer is needed.
+	// But while Slack accepts no messages, the answer is the only sign that the command arrived.
 	if answer.Follows && !b.Away() {
 		ack(nil)
 		return
@@ -190,7 +190,7 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 
 	answer, err := s.engine.Ask(ctx, reply.Ask{
 		Key: d.Key(), By: d.Principal(), Text: text, Origin: origin, Shown: action.ParseShown(d.ShownPlan),
-		Offered: strings.HasPrefix(d.Action, action.OfferPrefix),
+		Offered: strings.HasPrefix(d.Action, action.OfferPrefix), Pressed: action.StartsRun(d.Action),
 	})
 	if err != nil {
 		return s.failure(d, err)

@@ -14,7 +14,6 @@ import (
 	"alsbot/bot/view"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/text/prose"
 	"alsbot/jobs/reply"
 )
 
@@ -42,7 +41,7 @@ func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	case inbox.FormSend:
 		// The person confirmed the plan, and d.Text is its command.
 		ack(nil)
-		b.reply(ctx, d, b.ask(ctx, d, d.Text))
+		b.sendPlan(ctx, d)
 	}
 }
 
@@ -122,25 +121,35 @@ func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 }
 
 // submitForm handles a submitted form. It runs a command at once if it changes nothing, such as `status`, or is built in, such as
-// `retry`. For any other command, it shows the plan, which the person then has to confirm.
+// `retry`. For any other command, it shows the plan, which the person then has to confirm. After a mistake, the form stays open.
 func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
-	typed := view.FormRequest(d.Inputs, b.engine.Commands()).Command()
+	entered := view.FormRequest(d.Inputs, b.engine.Commands())
+	op, _ := b.engine.Commands().Find(entered.Operation)
+	refuse := func(mistake view.Mistake) {
+		ack(toJSON(slack.NewErrorsViewSubmissionResponse(b.render.FormErrors(d.Inputs, op, mistake))))
+	}
+
+	typed := entered.Command()
 	req, err := grammar.ParseForAnyKind(typed, b.engine.Commands())
 	if err != nil {
-		why := err.Error()
-		// If a part of the command is missing, leave out the advice on how to type it, which is useless in a form.
-		if refusal, ok := errors.AsType[*model.Refusal](err); ok && refusal.Lacks {
-			why = prose.Sentence(refusal.Text)
-		}
-		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
+		refuse(b.mistakeOf(d, err))
 		return
 	}
 
-	op, _ := b.engine.Commands().Find(req.Operation)
+	op, _ = b.engine.Commands().Find(req.Operation)
 	if op.Builtin || op.Effect(req) == model.Read {
-		ack(nil)
 		d.Text = typed // The text is part of the delivery's key, so a corrected form counts as a new command.
-		b.reply(ctx, d, b.ask(ctx, d, typed))
+		answer := b.ask(ctx, d, typed)
+		// A refusal with buttons asks the person to choose, which no field of the form can do.
+		if answer.Bad && len(answer.Buttons) == 0 {
+			refuse(view.Mistake{Text: answer.Text, Input: answer.Input})
+			return
+		}
+
+		ack(nil)
+		if !b.isRedundant(d, answer) {
+			b.reply(ctx, d, answer)
+		}
 		return
 	}
 
@@ -151,23 +160,50 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	}
 
 	grace.Sleep(ctx, viewDelay)
-	b.showPlan(ctx, d, typed)
-}
-
-// showPlan plans a command, and replaces the content of the delivery's modal by the plan, or by the reason why there is no plan.
-func (b *Bot) showPlan(ctx context.Context, d inbox.Delivery, command string) {
-	var modal slack.ModalViewRequest
-	preview, err := b.engine.Preview(ctx, d.Principal(), command, d.Channel)
-	if err != nil {
-		modal = b.render.PlanFailed(b.failure(d, err).Text)
-	} else {
-		modal = b.render.WithPromotion(b.engine.Promotion(ctx, preview.Run)).Preview(preview, d.Channel)
-	}
-
-	if err := b.client.UpdateView(ctx, d.ViewID, anyViewHash, modal); err != nil {
+	if err := b.client.UpdateView(ctx, d.ViewID, anyViewHash, b.planOrForm(ctx, d, entered)); err != nil {
 		d.Logger(b.log).Warn("showing a plan in a form", "error", err)
 		b.reply(ctx, d, reply.Answer{Bad: true, Text: textNoPlan})
 	}
+}
+
+// mistakeOf returns what a form shows of an error.
+func (b *Bot) mistakeOf(d inbox.Delivery, err error) view.Mistake {
+	refusal, isRefusal := errors.AsType[*model.Refusal](err)
+	switch {
+	case !isRefusal:
+		return view.Mistake{Text: b.failure(d, err).Text}
+	case refusal.Lacks: // The advice says how to type the missing part, which is useless in a form.
+		return view.Mistake{Text: refusal.Text, Input: refusal.Input}
+	}
+	return view.Mistake{Text: refusal.Error(), Input: refusal.Input}
+}
+
+// planOrForm plans the command of a submitted form, and returns the modal with the plan. If the command is refused, or a check stops it,
+// the result is the form again, with what the person has entered and with the reason.
+func (b *Bot) planOrForm(ctx context.Context, d inbox.Delivery, entered model.Request) slack.ModalViewRequest {
+	preview, err := b.engine.Preview(ctx, d.Principal(), entered.Command(), d.Channel)
+	if err == nil {
+		err = preview.Blocker()
+	}
+	if err == nil {
+		return b.render.WithPromotion(b.engine.Promotion(ctx, preview.Run)).Preview(preview, d.Channel)
+	}
+
+	mistake := b.mistakeOf(d, err)
+	form, err := b.engine.Form(ctx, d.Principal(), entered, d.Channel)
+	if err != nil { // The person may have lost their access, and then gets no form.
+		return b.render.PlanFailed(mistake.Text)
+	}
+	return b.render.WithInputs(d.Inputs).FormWithMistake(form, d.Channel, mistake)
+}
+
+// sendPlan requests the command whose plan a person has confirmed. The modal is closed by then, so a refusal offers the form again.
+func (b *Bot) sendPlan(ctx context.Context, d inbox.Delivery) {
+	answer := b.ask(ctx, d, d.Text)
+	if answer.Bad && len(answer.Forms) == 0 {
+		answer.Forms = []reply.Filled{{Label: "Open the form", Command: d.Text}}
+	}
+	b.reply(ctx, d, answer)
 }
 
 // toJSON encodes a payload for Slack. It returns nil if that fails.

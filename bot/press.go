@@ -25,14 +25,18 @@ func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		answer = b.failure(d, err)
 	}
 
-	// Follows is true if the press started a run whose message appears here at once. Send no answer then, because it could arrive below
-	// that message. While Slack is unreachable, that message would be late, so the answer is kept.
-	pressedInChannel := d.Channel != "" && !d.OnHome
-	if answer.Follows && pressedInChannel && !b.Away() {
+	if b.isRedundant(d, answer) {
 		answer = reply.Answer{}
 	}
 
 	b.answer(ctx, d, ack, answer)
+}
+
+// isRedundant reports whether a message with the same news appears at once in the channel of a press or a form, so that the person
+// needs no answer. While Slack is unreachable, that message would be late.
+func (b *Bot) isRedundant(d inbox.Delivery, answer reply.Answer) bool {
+	isInChannel := d.Channel != "" && !d.OnHome
+	return answer.Follows && isInChannel && !b.Away()
 }
 
 var errUnknownButton = &model.Refusal{Text: textUnknownButton}

@@ -133,6 +133,10 @@ func (e *Engine) request(ctx context.Context, ask reply.Ask, typed placed, comma
 	run.Text = run.Request.Command()
 	run = e.planner.WithEffectOfBackup(ctx, run)
 	lateNote := e.dropPassedTime(ask, &run)
+	if err := e.refuseRepeatedPress(ctx, ask, run); err != nil {
+		return reply.Refused(err)
+	}
+
 	isImpliedBySchedule := run.ForSchedule != "" && chosen != run.Request.Cluster
 	e.chooseReaders(ctx, ask, &run, isImpliedByCommand || isImpliedBySchedule)
 	if err := e.requireConsent(ctx, ask, &run); err != nil {

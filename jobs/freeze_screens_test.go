@@ -1,6 +1,7 @@
 package jobs_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -24,7 +25,7 @@ func TestABareUnfreezeOffersTheClustersThatStayFrozen(t *testing.T) {
 	enginetest.Bubble(t, ownChannels, func(t *testing.T, h *enginetest.Rig) {
 		h.Ask("U0ANN", "freeze until monday --reason audit")
 		ans := h.Ask("U0ANN", "unfreeze")
-		textHas(t, ans.Text, "ended the freeze of @prod", "Still frozen: @c1, @c2, .*@c9, @c10\\.")
+		textHas(t, ans.Text, "!ended the freeze", "Still frozen: @c1, @c2, .*@c9, @c10\\.")
 		if len(ans.Buttons) != 1 {
 			t.Fatalf("the buttons are %+v", ans.Buttons)
 		}
@@ -35,7 +36,8 @@ func TestABareUnfreezeOffersTheClustersThatStayFrozen(t *testing.T) {
 		h.Ask("U0ANN", "freeze until friday --reason closing")
 		h.Ask("U0ANN", "freeze until in 1h --reason audit @prod")
 		ans = h.Ask("U0ANN", h.Ask("U0ANN", "unfreeze").Buttons[0].Command)
-		textHas(t, ans.Text, "ended the freeze of @prod .*closing", "Still frozen: @c1, ")
+		textHas(t, strings.Join(h.Posted(), "\n"), "ended the freeze of @prod .*closing")
+		textHas(t, ans.Text, "Still frozen: @c1, ")
 		if len(ans.Buttons) != 1 {
 			t.Errorf("after a choice, the buttons are %+v", ans.Buttons)
 		}

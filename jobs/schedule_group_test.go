@@ -88,13 +88,16 @@ func TestEachClusterOfAScheduleHasItsOwnZone(t *testing.T) {
 func TestAScheduleOnAGroupIsPausedAndRunByName(t *testing.T) {
 	config := noonOn("both", "version", "prod, fresh")
 	bubble.Test(t, bubble.Options{Fresh: true, Config: config}, func(t *testing.T, b *bubble.Bubble) {
-		textHas(t, b.Say(scene.Ann, "schedule pause noon @fresh").Text, "paused by @ann on @fresh.*schedule resume noon @fresh")
+		b.Say(scene.Ann, "schedule pause noon @fresh")
+		b.See("paused by @ann on @fresh.*schedule resume noon @fresh")
 		b.Sleep(4 * time.Hour)
 		wantNoonRuns(t, b, "prod succeeded")
-		textHas(t, b.Say(scene.Ann, "schedule pause noon").Text, "paused by @ann on @prod")
+		b.Say(scene.Ann, "schedule pause noon")
+		b.See("paused by @ann on @prod")
 		textHas(t, b.Say(scene.Ann, "schedule pause noon").Text, "already paused")
 		textHas(t, b.Say(scene.Dan, "schedule resume noon").Text, "You need operator access")
-		textHas(t, b.Say(scene.Ann, "schedule resume noon").Text, "resumed by @ann on @prod, @fresh")
+		b.Say(scene.Ann, "schedule resume noon")
+		b.See("resumed by @ann on @prod, @fresh")
 		for typed, want := range map[string]string{"": "version @both", " @all": "version @both", " @fresh": "version @fresh"} {
 			if r := b.Run(b.Do("schedule run noon" + typed).Run); r.Text != want {
 				t.Errorf("`schedule run noon%s` has requested %q, want %q", typed, r.Text, want)

@@ -82,6 +82,7 @@ var wordings = map[string]wording{
 	"plan":        {words: "plan"},
 	"cancel":      {words: "cancel run"},
 	"retry":       {words: "retry run"},
+	"undo":        {words: "find the last change", withArgs: "find the undo of run ARGS"},
 	"acknowledge": {words: "acknowledge run"},
 	"audit":       {words: "audit log", withArgs: "audit log of run ARGS"},
 	"changes":     {words: "list the changes", withArgs: "changes of ARGS"},

@@ -9,7 +9,6 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/action"
-	"alsbot/bot/phrase"
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/model"
 	"alsbot/jobs/reply"
@@ -85,27 +84,6 @@ func formFlags(values action.Inputs, op model.Operation) map[string][]string {
 		return nil
 	}
 	return flags
-}
-
-// FormErrors attaches the reason for a refusal to an input of the form: to the first argument if there is one, or else to the
-// operation. The result maps the ID of the input's block to the reason.
-func FormErrors(values action.Inputs, why string) map[string]string {
-	blockID := blockOperation
-	if _, isFirstPage := values[blockOther]; isFirstPage {
-		blockID = blockOther
-	}
-
-	// If the first argument has both a list and a text field, the list gets the reason.
-	for id := range values {
-		switch {
-		case strings.HasPrefix(id, partArg+" 0 "):
-			blockID = id
-		case strings.HasPrefix(id, partTyped+" 0 ") && blockID == blockOperation:
-			blockID = id
-		}
-	}
-
-	return map[string]string{blockID: phrase.Shorten(why, maxLine)}
 }
 
 // MatchingOptions returns up to maxOptions options of a long list that contain what a person typed. block is the list's ID.

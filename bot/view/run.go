@@ -363,6 +363,9 @@ func reportText(r runs.Run) string {
 	}
 
 	text := r.Verdict.ReportForPeople()
+	if r.Verdict.LastResort != "" {
+		text = strings.TrimSpace(strings.TrimSpace(text) + "\n\n" + r.Verdict.LastResort)
+	}
 	if r.Request.Dry { // Slack converts no time in a block of code, so the times are written in the cluster's zone.
 		text = prose.InZone(text, r.Cluster.Zone)
 	}

@@ -215,18 +215,26 @@ func (t *longTable) flush() error {
 const fewNames = true
 
 // changesTable prints the header, and the changes in columns. The lists come last, because they can be long.
+// No terminal is wide enough for those columns, so it gets a paragraph for each change.
 func changesTable(report changes.Report, out io.Writer) error {
 	show(out, strings.Join(report.Header.Lines(), "\n"))
+	zone := report.Header.Location()
+	if s := screenOf(out); s.terminal {
+		return report.Rows(func(row changes.Row) error {
+			_, err := io.WriteString(out, "\n"+s.change(row, zone))
+			return err
+		})
+	}
+
 	t := longTable{out: out, headings: []string{
 		"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON", "PATCHES OR PACKAGES", "HOSTS",
 		"CVES",
 	}}
 
-	zone := report.Header.Location()
 	err := report.Rows(func(row changes.Row) error {
 		cells := row.Cells()
 		hosts, cves := row.HostsAndCVEs(fewNames)
-		started := row.Started.In(zone).Format("2006-01-02 15:04")
+		started := row.Started.In(zone).Format(minuteLayout)
 		return t.add(started, row.Run, cells.Cluster, cells.Result, cells.Requester, cells.Approvers, cells.BrokenGlass, cells.Command,
 			cmp.Or(cells.Reason, "-"), cmp.Or(cells.Software, "-"), cmp.Or(hosts, "-"), cmp.Or(cves, "-"))
 	})
@@ -234,15 +242,24 @@ func changesTable(report changes.Report, out io.Writer) error {
 	return errors.Join(err, t.flush()) // The rows before an error are printed too.
 }
 
-// hostsTable prints the header, and each package on each host.
+// hostsTable prints the header, and each package on each host. A terminal gets the packages of each host below a heading.
 func hostsTable(report changes.Report, out io.Writer) error {
 	show(out, strings.Join(report.Header.Lines(), "\n"))
+	zone := report.Header.Location()
+	if s := screenOf(out); s.terminal {
+		var previous changes.HostRow
+		return report.HostRows(func(row changes.HostRow) error {
+			_, err := io.WriteString(out, s.installedPackage(row, previous, zone))
+			previous = row
+			return err
+		})
+	}
+
 	t := longTable{out: out, headings: []string{"INSTALLED", "RUN", "CLUSTER", "HOST", "PACKAGE", "OLD", "NEW", "DAYS WAITED", "CVES"}}
 
-	zone := report.Header.Location()
 	err := report.HostRows(func(row changes.HostRow) error {
 		cells := row.Cells(fewNames)
-		installed := row.Installed.In(zone).Format("2006-01-02 15:04")
+		installed := row.Installed.In(zone).Format(minuteLayout)
 		return t.add(installed, row.Run, row.Cluster, cells.Host, row.Package, cmp.Or(cells.Old, "-"), row.New,
 			cmp.Or(cells.Days, "-"), cmp.Or(cells.CVEs, "-"))
 	})

@@ -145,6 +145,14 @@ func (client *botClient) printAnswer(cmd *cobra.Command, text string, answer rep
 		return advisedError{errors.New(why), cmp.Or(answer.Next, "To see all commands, run `alsbot do help`")}
 	}
 
+	// A script may poll `run ID`, so only a person or an explicit --wait makes that command follow its run.
+	isForPerson := isTerminal(out) && !asJSON
+	wantsToFollow := isForPerson || cmd.Flags().Changed("wait")
+	if answer.AtWork != "" && wait && wantsToFollow {
+		answer = reply.Answer{Run: answer.AtWork}
+		message = "Following run " + answer.Run + ". Ctrl-C leaves it running."
+	}
+
 	hasRun := answer.Run != ""
 	if asJSON {
 		out = io.Discard

@@ -41,6 +41,10 @@ func printOutcome(ctx context.Context, client *botClient, r runs.Run, out io.Wri
 		return err
 	}
 
+	if r.Verdict != nil {
+		show(out, r.Verdict.LastResort)
+	}
+
 	showPromotion(ctx, client, r, out)
 	switch r.State {
 	case runs.Succeeded:

@@ -75,6 +75,8 @@ func (c *cli) runs() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use: "runs [STATE]", Short: "list the last runs", Args: cobra.MaximumNArgs(1), ValidArgs: builtin.RunStates,
+		Long: "List the last runs. On a terminal, the changes come first, and then the last reads and routine backups.\n" +
+			"With a filter, in a pipe and with --json, the newest run comes first.",
 		Example: `  alsbot runs failed --by schedules --since Monday --cluster prod
   alsbot runs --json -n 100 | jq -r '.[] | select(.state == "failed") | .id'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -91,6 +93,12 @@ func (c *cli) runs() *cobra.Command {
 				"by":      {strings.TrimPrefix(by, "@")},
 				"since":   {since},
 				"brief":   {""},
+			}
+			// Programs rely on the newest run coming first.
+			isFiltered := len(args) > 0 || by != "" || since != ""
+			isForPerson := isTerminal(cmd.OutOrStdout()) && !asJSON
+			if isForPerson && !isFiltered {
+				query.Set(builtin.FlagChangesFirst, "")
 			}
 			if err := newBotClient(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+query.Encode(), nil, &listedRuns); err != nil {
 				return err
@@ -114,7 +122,6 @@ func (c *cli) runs() *cobra.Command {
 
 			if len(listedRuns) == 0 {
 				text := "no run matches"
-				isFiltered := len(args) > 0 || by != "" || since != ""
 				if !isFiltered {
 					text = "there are no runs yet"
 				}

@@ -33,6 +33,8 @@ var everydayCommands = []struct{ use, short, example string }{
 	{"backups", "list the backups", "  alsbot backups"},
 	{"logs", "show the log of a service or a role", "  alsbot logs nginx --node web1"},
 	{"restart", "restart a service or a role", "  alsbot restart nginx --node web1"},
+	{"undo", "show the command that takes the last update or restore back", "  alsbot undo"},
+	{"mute", "silence a known problem for some time", "  alsbot mute web1 --for 14d\n  alsbot unmute web1"},
 }
 
 // shortCommands returns the subcommands that pass a command to the bot without `do`. Each of everydayCommands, such as `alsbot status`,

@@ -96,6 +96,13 @@ var ReadOutput = Advice{Text: readOutput, Generic: true}
 
 const readOutput = "Read the output of this run."
 
+// AdviseOnDeadHost returns the advice for a plain host that doesn't answer. It never advises to remove the host from the config, because
+// that would only hide the loss of its service and its data.
+func AdviseOnDeadHost(host string) Advice {
+	return Advise("Start or repair %[1]s, and check that sshd runs there. "+
+		"If it is lost for good, install a new one, run `alsbot setup %[1]s`, and restore its backups.", host)
+}
+
 // String returns the text.
 func (a Advice) String() string { return a.Text }
 

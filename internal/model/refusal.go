@@ -1,6 +1,7 @@
 package model
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -17,8 +18,24 @@ type Refusal struct { //nolint:errname // people see its text as it is
 	Next Advice // what to type instead
 	// Lacks is true if an argument is missing, which a form can ask for.
 	Lacks bool
+	// Input names the part of the command that is wrong, if that is known. A form shows the refusal there.
+	Input Input
 	// Cause has no code if the command itself is at fault.
 	Cause cause.Cause
+}
+
+// Input names a part of a command, as its usage does: a flag with its dashes, such as "--until", or a parameter, such as "ID".
+type Input string
+
+// FlagInput returns the Input for a flag's name.
+func FlagInput(name string) Input { return Input("--" + name) }
+
+// Blame marks a refusal as being about the input, and returns it. It returns any other error, and nil, unchanged.
+func (in Input) Blame(err error) error {
+	if refusal, isRefusal := errors.AsType[*Refusal](err); isRefusal {
+		refusal.Input = in
+	}
+	return err
 }
 
 // NothingStarted returns the refusal with "Nothing started: " before its text, which is a clause. Cause.Clause keeps the bare text.

@@ -50,6 +50,8 @@ type Verdict struct {
 	// Table contains the rows of a table in Report, the headings first, for a place that shows tables; nil if there is no table.
 	Table [][]string `json:"table,omitempty"`
 	Next  Advice     `json:"next,omitzero"` // what to type or do next
+	// LastResort says how to change the config if what failed is no fault. It is shown after Next or in the details, never above a repair.
+	LastResort string `json:"last_resort,omitempty"`
 	// Sheet is a table with a row for each host of a large cluster, as plain text. Report then counts the hosts that are alike.
 	// Slack gets it as a file.
 	Sheet string `json:"sheet,omitempty"`

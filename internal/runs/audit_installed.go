@@ -66,6 +66,14 @@ func noteInstalled(tx store.Tx, r Run) error {
 	return nil
 }
 
+// Installations returns the packages that a run of `os patch` or `os undo` installed, with their hosts. It returns nil for other runs.
+func (r *Run) Installations() []changelog.Installation {
+	if !r.patchesOS() {
+		return nil
+	}
+	return r.installations(osupdates.UpdatesOf(r.Cluster, *r.Plan))
+}
+
 // installations finds out which of the planned packages each host got, and groups the hosts that got the same packages. For a host
 // that was inspected after the run, the verdict says which packages changed. Otherwise the installation's exit status counts, which
 // is 0 only if dpkg lists all planned versions.

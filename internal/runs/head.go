@@ -16,6 +16,7 @@ import (
 type head struct {
 	ID, Text, Typed       string
 	Request               model.Request
+	Effect                model.Effect
 	By                    Principal
 	State                 State
 	Asked, Started, Ended time.Time
@@ -46,6 +47,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 		Text:         h.Text,
 		Typed:        h.Typed,
 		Request:      h.Request,
+		Effect:       h.Effect,
 		By:           h.By,
 		State:        h.State,
 		Asked:        h.Asked,

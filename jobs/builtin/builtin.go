@@ -89,7 +89,8 @@ type call struct {
 // definitions lists the built-in commands in the order of help.
 var definitions = []definition{
 	helpCommand, clustersCommand, problemsCommand, muteCommand, unmuteCommand, whoamiCommand, dailyCommand,
-	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand, changesCommand,
+	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, undoCommand, acknowledgeCommand,
+	approvalsCommand, auditCommand, changesCommand,
 	scheduleListCommand, scheduleRunCommand, schedulePauseCommand, scheduleResumeCommand, freezeCommand, unfreezeCommand,
 	acceptCommand,
 }

@@ -196,6 +196,9 @@ func describeOutcome(rec *record, r runs.Run, waits, releases string) {
 		r.Next.Text = "to cancel it, type `cancel " + r.ID + "`"
 	}
 	rec.add("next", r.Next.String())
+	if r.Verdict != nil {
+		rec.add("otherwise", r.Verdict.LastResort)
+	}
 }
 
 // describeApproval adds the state of a run's approval and its votes to the run's record.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/internal/config"
@@ -66,7 +65,8 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 		summarize = c.summarizeFreeze
 	}
 
-	var announced, stopped []string
+	var announced announcement
+	var stopped []string
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		changes, err := c.addFreezes(tx, operated)
 		if err != nil {
@@ -82,7 +82,7 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 
-	return reply.Answer{Text: strings.Join(slices.Concat(lines, announced, stopped), "\n")}, nil
+	return announced.answer(lines, stopped), nil
 }
 
 // addFreezes adds the freeze that the call requests to each of the clusters, and returns what changed on each.

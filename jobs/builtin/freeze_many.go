@@ -97,10 +97,26 @@ func clustersWhere(changes []freezeChanges, matches func(freezeChanges) bool) (n
 	return names
 }
 
+// announcement contains the lines about added or ended freezes.
+type announcement struct {
+	lines []string
+	// isPostedHere is true if the channel in which the command was typed gets all that news as a message.
+	isPostedHere bool
+}
+
+// answer returns the answer with the announcement between some other lines. It doesn't repeat what the channel is about to read.
+func (a announcement) answer(before, after []string) reply.Answer {
+	others := slices.Concat(before, after)
+	if a.isPostedHere && len(others) > 0 {
+		return reply.Answer{Text: strings.Join(others, "\n")}
+	}
+	return reply.Answer{Text: strings.Join(slices.Concat(before, a.lines, after), "\n"), Follows: a.isPostedHere}
+}
+
 // announce writes each cluster's added or ended freezes to the audit log, and posts them in the cluster's channel. action is "frozen" or
 // "unfrozen". It returns the lines of the answer. If summarize isn't nil, it writes the answer, and one message for all clusters that
 // share a channel.
-func (c call) announce(tx store.Tx, action string, changes []freezeChanges, summarize func([]freezeChanges) string) ([]string, error) {
+func (c call) announce(tx store.Tx, action string, changes []freezeChanges, summarize func([]freezeChanges) string) (announcement, error) {
 	changesByChannel := map[string][]freezeChanges{}
 	for _, change := range changes {
 		changesByChannel[change.cluster.Channel] = append(changesByChannel[change.cluster.Channel], change)
@@ -111,7 +127,7 @@ func (c call) announce(tx store.Tx, action string, changes []freezeChanges, summ
 	for _, change := range changes {
 		lines = append(lines, change.text)
 		if err := auditlog.Note(tx, auditlog.Entry{By: c.By, Action: action, Cluster: change.cluster.Name, Detail: change.text}); err != nil {
-			return nil, err
+			return announcement{}, err
 		}
 
 		text := change.text
@@ -124,14 +140,15 @@ func (c call) announce(tx store.Tx, action string, changes []freezeChanges, summ
 			hasSummary[channel] = true
 		}
 		if err := runs.Post(tx, runs.Outgoing{Kind: runs.PostChannel, Cluster: change.cluster.Name, Text: text}); err != nil {
-			return nil, err
+			return announcement{}, err
 		}
 	}
 
 	if summarize != nil && len(changes) > 1 {
-		return []string{summarize(changes)}, nil
+		lines = []string{summarize(changes)}
 	}
-	return lines, nil
+	isPostedHere := len(changesByChannel) == 1 && c.isTypedIn(changes[0].cluster.Channel)
+	return announcement{lines: lines, isPostedHere: isPostedHere}, nil
 }
 
 // summarizeFreeze says in a few lines what one new freeze means for several clusters.

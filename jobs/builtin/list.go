@@ -128,9 +128,10 @@ func (t tally) String() string {
 var runsCommand = definition{reply: call.listRuns, effect: model.Read, op: model.Operation{
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
-	Summary: "list the most recent runs",
+	Summary: "list the most recent runs, the changes first",
 	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 10, Text: "list the last runs"},
-	Detail: "`failed` includes runs whose outcome is unknown or not confirmed. " +
+	Detail: "Without a filter, the last reads and routine backups follow the changes. A filtered list has the newest run first.\n" +
+		"`failed` includes runs whose outcome is unknown or not confirmed. " +
 		"It leaves out runs that failed only because of a typing mistake.",
 	Example: "runs failed --by schedules --since Monday @prod",
 	Params: []model.Param{{Name: "STATE", Kind: model.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
@@ -148,11 +149,12 @@ var RunStates = []string{"failed", "running", "waiting", "succeeded", "unconfirm
 // maxSearched is how many runs that don't match a search it skips at most, because Slack waits only three seconds for the answer.
 const maxSearched = 5000
 
-// RunList is the result of a search for runs. The newest run comes first.
+// RunList is the result of a search for runs. The newest run comes first, unless the list leads with changes.
 type RunList struct {
-	Runs  []runs.Run
-	Since time.Time // the time that --since names
-	Cut   time.Time // runs before this time weren't searched
+	Runs    []runs.Run
+	Changes int       // how many changes lead the list
+	Since   time.Time // the time that --since names
+	Cut     time.Time // runs before this time weren't searched
 }
 
 // FindRuns returns up to n runs that match a request for `runs`. It serves the alsbot host, so it checks no access and searches all
@@ -167,7 +169,20 @@ func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req model.Req
 	}
 	c := call{h, reply.Ask{By: by}, req}
 	maySeeAll := func(runs.Run) bool { return true }
-	return c.findRuns(ctx, runs.Get, maySeeAll, n, math.MaxInt)
+	if !req.Has(FlagChangesFirst) {
+		return c.findRuns(ctx, runs.Get, maySeeAll, n, math.MaxInt)
+	}
+
+	list, err := c.findChangesFirst(ctx, maySeeAll, n)
+	if err != nil {
+		return list, err
+	}
+	for i, head := range list.Runs {
+		if list.Runs[i], _, err = h.Ledger.Load(ctx, head.ID); err != nil {
+			return list, err
+		}
+	}
+	return list, nil
 }
 
 // findRuns returns the newest runs that match the filters of a `runs` command and for which maySee is true, at most limit of them. It gives
@@ -278,7 +293,12 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	}
 
 	maySee := func(r runs.Run) bool { return c.Rights.ShowsRun(visible, r) }
-	list, err := c.findRuns(ctx, runs.Head, maySee, maxRows, maxSearched)
+	var list RunList
+	if c.isFiltered() {
+		list, err = c.findRuns(ctx, runs.Head, maySee, maxRows, maxSearched)
+	} else {
+		list, err = c.findChangesFirst(ctx, maySee, maxRows)
+	}
 	if err != nil {
 		return reply.Answer{}, err
 	}
@@ -297,15 +317,18 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	}
 	ans := t.answer(headline + " " + seeOneRun)
 	if c.By.Source == runs.FromSlack {
-		ans.Screen = append(runScreen(headline, list.Runs, ans.Table), model.Line{Text: seeOneRun})
+		ans.Screen = append(runScreen(headline, list, ans.Table), model.Line{Text: seeOneRun})
 	}
 	return ans, nil
 }
 
+// isFiltered reports whether a call of `runs` chooses runs by more than their cluster.
+func (c call) isFiltered() bool { return len(c.req.Args) > 0 || len(c.req.Flags) > 0 }
+
 // runsHeadline returns the text above a list of runs. It says what a filtered search found, and otherwise counts the runs that need
 // attention on the clusters that the call means. maySee reports whether the person may see a run.
 func (c call) runsHeadline(ctx context.Context, list RunList, meant access.Clusters, maySee func(runs.Run) bool) (string, error) {
-	isFiltered := len(c.req.Args) > 0 || len(c.req.Flags) > 0
+	isFiltered := c.isFiltered()
 
 	var headline string
 	switch {
@@ -341,7 +364,7 @@ const seeOneRun = "To see one, type `run ID`; for its output, `output ID`."
 
 // runScreen returns the lines that show a list of runs on a phone. Each line begins with the outcome and the command. rows contains the
 // cells that runTable made for the same list, with the heads.
-func runScreen(headline string, list []runs.Run, rows [][]string) []model.Line {
+func runScreen(headline string, list RunList, rows [][]string) []model.Line {
 	const (
 		stateColumn     = 1
 		requestedColumn = 2
@@ -350,7 +373,11 @@ func runScreen(headline string, list []runs.Run, rows [][]string) []model.Line {
 	)
 
 	screen := []model.Line{{Text: headline}}
-	for i, r := range list {
+	for i, r := range list.Runs {
+		if i > 0 && i == list.Changes {
+			screen = append(screen, model.Line{Text: "Reads and routine backups:"})
+		}
+
 		cells := rows[1+i]
 		facts := []string{cells[stateColumn], cells[byColumn], cells[requestedColumn], model.Code(r.ID)}
 		if len(cells) > causeColumn && cells[causeColumn] != "" {

@@ -75,6 +75,14 @@ func (s subject) String() string {
 	return s.name + " @" + s.cluster
 }
 
+// effectOfMute returns a blank and a sentence about what a mute of the subject does besides silencing it, or "".
+func (s subject) effectOfMute() string {
+	if s.isHost {
+		return " While it doesn't answer, scheduled runs leave it out."
+	}
+	return ""
+}
+
 // muteScope returns the clusters on which the person may mute. mayMuteOwn is true if the person may also mute the problems of alsbot
 // itself, which needs a call without a name from an operator of every cluster.
 func (c call) muteScope(ctx context.Context) (operated access.Clusters, mayMuteOwn bool, err error) {
@@ -97,13 +105,14 @@ func (c call) mute(ctx context.Context) (reply.Answer, error) {
 	}
 
 	var sentences []string
+	var chosen []subject
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		sentences = nil
 		lists, err := c.problemsOfClusters(tx, operated)
 		if err != nil {
 			return err
 		}
-		chosen, err := c.choose(mutable(lists, mayMuteOwn), "problem or host")
+		chosen, err = c.choose(mutable(lists, mayMuteOwn), "problem or host")
 		if err != nil {
 			return err
 		}
@@ -121,7 +130,7 @@ func (c call) mute(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 
-	return reply.Answer{Text: model.IconKnown + " " + strings.Join(sentences, "\n")}, nil
+	return reply.Answer{Text: model.IconKnown + " " + strings.Join(sentences, "\n"), Follows: c.arePostedHere(chosen)}, nil
 }
 
 // refuseBareDuration refuses a call such as `mute web1 14d`, whose last word is a duration without --for. It suggests the right command.
@@ -158,10 +167,7 @@ func (c call) muteOne(tx store.Tx, s subject) (sentence string, err error) {
 		lasts = "until it is solved, and at most until "
 	}
 	sentence = fmt.Sprintf("%s is muted %s%s.", s, lasts, when.Full(until.In(s.now.Location())))
-	if s.isHost {
-		sentence += " While it doesn't answer, scheduled runs leave it out."
-	}
-	return sentence, c.noteMute(tx, "muted", s, lasts+prose.Written(until))
+	return sentence + s.effectOfMute(), c.noteMute(tx, "muted", s, lasts+prose.Written(until))
 }
 
 // mutable returns the subjects that `mute` can silence: the hosts of some clusters, and the names of their problems, such as `db1:disk`.
@@ -221,7 +227,7 @@ func (c call) muteEnd(s subject) (until time.Time, err error) {
 		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " can't be muted, because only a person can end it",
 			Next: model.Advise("To see the next step, type %s", model.Typed("problems"))}
 	case endFlags != 1:
-		return until, &model.Refusal{Text: needsEnd, Next: example}
+		return until, &model.Refusal{Text: needsEnd, Next: example, Input: model.FlagInput(flagFor)}
 	case c.req.Has(flagUntilSolved) && !s.isPresent:
 		return until, &model.Refusal{Text: "Nothing changed: " + model.Code(s.name) + " has no problem now, so none can be solved",
 			Next: example}
@@ -239,11 +245,16 @@ func (c call) muteEnd(s subject) (until time.Time, err error) {
 		until = s.now.Add(duration).Truncate(time.Minute)
 	}
 
+	end := model.FlagInput(flagFor)
+	if c.req.Has(flagUntil) {
+		end = model.FlagInput(flagUntil)
+	}
+
 	if !until.After(s.now) {
-		return until, &model.Refusal{Text: "Nothing changed: that mute would have ended already", Next: example}
+		return until, &model.Refusal{Text: "Nothing changed: that mute would have ended already", Next: example, Input: end}
 	}
 	if until.After(s.now.AddDate(1, 0, 1)) {
-		return until, &model.Refusal{Text: "Nothing changed: a mute lasts a year at most", Next: example}
+		return until, &model.Refusal{Text: "Nothing changed: a mute lasts a year at most", Next: example, Input: end}
 	}
 	return until, nil
 }
@@ -324,7 +335,7 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 	}
 
 	message := runs.Outgoing{Kind: runs.PostChannel, Cluster: s.cluster, Solved: true,
-		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "."}
+		Text: strings.TrimSpace(fmt.Sprintf("%s %s has %s %s %s", model.IconKnown, c.By.Name(), action, s, until)) + "." + s.effectOfMute()}
 	if cluster, _ := c.Config.Cluster(s.cluster); cluster.Channel != "" {
 		return runs.Post(tx, message)
 	}
@@ -333,6 +344,14 @@ func (c call) noteMute(tx store.Tx, action string, s subject, until string) erro
 		return announce.Everywhere(tx, c.Config, message)
 	}
 	return nil
+}
+
+// arePostedHere reports whether noteMute posts the news about all subjects in the channel in which the command was typed.
+func (c call) arePostedHere(subjects []subject) bool {
+	return !slices.ContainsFunc(subjects, func(s subject) bool {
+		cluster, _ := c.Config.Cluster(s.cluster)
+		return !c.isTypedIn(cluster.Channel)
+	})
 }
 
 // unmute answers `unmute`. It ends all mutes that the call names, or none.
@@ -348,13 +367,14 @@ func (c call) unmute(ctx context.Context) (reply.Answer, error) {
 	}
 
 	var sentences []string
+	var chosen []subject
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		sentences = nil
 		muted, err := mutedSubjects(tx, clusters)
 		if err != nil {
 			return err
 		}
-		chosen, err := c.choose(muted, "mute")
+		chosen, err = c.choose(muted, "mute")
 		if err != nil {
 			return err
 		}
@@ -374,7 +394,7 @@ func (c call) unmute(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 
-	return reply.Answer{Text: strings.Join(sentences, "\n")}, nil
+	return reply.Answer{Text: strings.Join(sentences, "\n"), Follows: c.arePostedHere(chosen)}, nil
 }
 
 // mutedSubjects returns the hosts and problems that are muted on some clusters now. Only their cluster and their name are set.

@@ -86,6 +86,11 @@ func (c call) listProblems(ctx context.Context) (reply.Answer, error) {
 			prose.IsOrAre(more), more)})
 	}
 
+	// The buttons alone don't end such a problem. One instruction is enough, because the worst problem comes first.
+	if worst := entries[0]; worst.NeedsPerson() && worst.ByHand != "" {
+		screen = append(screen, model.Line{Text: "To do: " + worst.ByHand})
+	}
+
 	ans := t.answer(headline.Text)
 	ans.Screen, ans.Forms = screen, steps
 	return ans, nil

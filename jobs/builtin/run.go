@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
@@ -26,6 +27,8 @@ var runCommand = definition{reply: call.showRun, effect: model.Read, op: model.O
 	Name:    "run",
 	Summary: "show one run: its requester, approvers, plan, steps and outcome",
 	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 20, Text: "show one run"},
+	Detail: "On a terminal, `alsbot run ID` follows a run that is at work to its end, and exits with its status. " +
+		"In a pipe, add --wait for that. With --wait=false, it only prints the record.",
 	Example: "run k3v9t2",
 	Params:  runParam,
 	Flags:   []model.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
@@ -143,6 +146,12 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 		if err != nil {
 			return reply.Answer{}, err
 		}
+	}
+
+	// Whoever asks for a request that waits for approval or for its time, or for the scripts, wants to read the plan.
+	isDue := !r.State.Final() && !time.Now().Before(r.At)
+	if isDue && !showsScripts {
+		ans.AtWork = r.ID
 	}
 
 	// Slack shows only the beginning of a long record, and the steps of many hosts would push the outcome out of it.

@@ -77,6 +77,7 @@ func (c call) setPaused(ctx context.Context, pause *runs.Vote) (ans reply.Answer
 		}
 
 		ans = reply.Answer{Text: c.switchedText(changed, isPausing), Public: c.shouldAnswerPublicly(changed)}
+		ans.Follows = !slices.ContainsFunc(changed, func(change switched) bool { return !c.isTypedIn(change.channel) })
 		return c.postSwitched(tx, changed, isPausing)
 	})
 

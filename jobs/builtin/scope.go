@@ -33,5 +33,8 @@ func (c call) clusters(ctx context.Context) (access.Clusters, error) {
 	return c.Rights.Meant(ctx, c.By, c.req)
 }
 
+// isTypedIn reports whether the command was given in Slack, in a channel. A message in that channel then needs no private copy.
+func (c call) isTypedIn(channel string) bool { return channel != "" && channel == c.Origin.Channel }
+
 // named returns the name of the cluster or the group that the call names, or "".
 func (c call) named() string { return cmp.Or(c.req.Cluster, c.req.Group) }

@@ -58,11 +58,11 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 			return nil
 		}
 
-		var lines []string
+		var announced announcement
 		if len(freezes) == 0 {
-			lines, err = c.nothingToEnd(tx, meant)
+			announced.lines, err = c.nothingToEnd(tx, meant)
 		} else {
-			lines, err = c.endFreezes(tx, meant)
+			announced, err = c.endFreezes(tx, meant)
 		}
 		if err != nil {
 			return err
@@ -81,7 +81,8 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 			return err
 		}
 
-		ans = reply.Answer{Text: strings.Join(slices.Concat(lines, frozenElsewhere, stopped), "\n"), Buttons: c.endButtons(remaining)}
+		ans = announced.answer(nil, slices.Concat(frozenElsewhere, stopped))
+		ans.Buttons = c.endButtons(remaining)
 		return nil
 	})
 
@@ -205,16 +206,16 @@ func (c call) namedFreezes(tx store.Tx, clusters access.Clusters) (freezes []spr
 
 // endFreezes ends the freezes that the call names on some clusters, and announces that. It returns lines that say which freezes ended,
 // and where another freeze still applies.
-func (c call) endFreezes(tx store.Tx, clusters access.Clusters) ([]string, error) {
+func (c call) endFreezes(tx store.Tx, clusters access.Clusters) (announcement, error) {
 	var changes []freezeChanges
 	for _, cluster := range clusters {
 		named, err := c.namedFreezesOfCluster(tx, cluster)
 		if err != nil {
-			return nil, err
+			return announcement{}, err
 		}
 		for _, freeze := range named {
 			if err := report.EndFreeze(tx, cluster.Name, freeze); err != nil {
-				return nil, err
+				return announcement{}, err
 			}
 		}
 		if len(named) > 0 {
@@ -226,7 +227,7 @@ func (c call) endFreezes(tx store.Tx, clusters access.Clusters) ([]string, error
 	for i := range changes {
 		others, err := c.freezesOn(tx, changes[i].cluster)
 		if err != nil {
-			return nil, err
+			return announcement{}, err
 		}
 		changes[i].others = others
 		changes[i].text = c.describeUnfreeze(changes[i])

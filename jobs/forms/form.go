@@ -415,5 +415,9 @@ func (b *Builder) Plan(ctx context.Context, r runs.Run) (runs.Run, error) {
 // explainedRefusal turns an error of planning into a refusal that gives the cause and the next step.
 func explainedRefusal(err error) error {
 	why, next := reach.Explain(err)
-	return &model.Refusal{Text: why, Next: next}
+	explained := &model.Refusal{Text: why, Next: next}
+	if refusal, isRefusal := errors.AsType[*model.Refusal](err); isRefusal {
+		explained.Input = refusal.Input
+	}
+	return explained
 }

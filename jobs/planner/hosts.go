@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs/reach"
 )
 
@@ -111,7 +112,8 @@ func (p *Planner) replacedHosts(c model.Cluster, plan model.Plan) (replaced []st
 	return replaced
 }
 
-// offerOtherHosts improves the advice of a plan that was stopped by unreachable hosts. It offers the command that goes on without them.
+// offerOtherHosts improves the advice of a plan that was stopped by unreachable hosts. After their repair, it offers the command
+// that goes on without them.
 func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, seen model.Results, plan *model.Plan) {
 	startsWithUnreachable := len(plan.Findings) > 0 && plan.Findings[0].Key == probe.FindingUnreachable
 	if !c.IsHosts() || !startsWithUnreachable {
@@ -133,7 +135,8 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 	}
 
 	if !offer.Empty() {
-		plan.Findings[0].Fix = offer.And(model.Advise("Otherwise check that sshd is running there, and type %s.", model.Typed("retry "+c.Run)))
+		repair := model.Advise("Start or repair %s, and type %s.", prose.UpToThree(unreachable), model.Typed("retry "+c.Run))
+		plan.Findings[0].Fix = repair.And(offer)
 	}
 }
 

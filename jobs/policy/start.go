@@ -97,7 +97,7 @@ func FlagTime(req model.Request, flag string, read func(string, time.Time) (time
 	if len(commands) > 0 {
 		next = model.Offer("Type it in full: %s.", commands...)
 	}
-	return at, &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(), Next: next}
+	return at, &model.Refusal{Text: model.Code(req.Flag(flag)) + " " + err.Error(), Next: next, Input: model.FlagInput(flag)}
 }
 
 // withTime returns a copy of a request in which a flag has a time, written in full.

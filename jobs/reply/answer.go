@@ -25,6 +25,8 @@ type Ask struct {
 	Shown ShownPlan
 	// Offered is true if the command comes from a button that a run offered.
 	Offered bool
+	// Pressed is true if the command comes from any button that starts a run. A press doesn't repeat a request that is still open.
+	Pressed bool
 	// NeedsConsent makes a restart or a replacement of data that nobody else approves end in a *Question. The engine decides which
 	// commands those are, so a mistake of the command line can't start one unasked.
 	NeedsConsent bool
@@ -48,9 +50,13 @@ type Answer struct {
 	Screen []model.Line `json:",omitempty"`
 	Run    string       // ID of the run that the command created, if any
 	Bad    bool         // the command was refused
+	// AtWork is the ID of the run that the answer describes, if that run is still at work. The command line can then follow it.
+	AtWork string `json:",omitempty"`
 	// Why and Next are the parts of a refusal's Text that give its cause, and say what to do. Not every refusal has them.
 	Why  string `json:",omitempty"`
 	Next string `json:",omitempty"`
+	// Input names the part of a refused command that is wrong, if that is known.
+	Input model.Input `json:"-"`
 	// Forms are commands that may help the person. Slack shows each as a button that opens a filled form.
 	Forms []Filled `json:",omitempty"`
 	// Buttons are commands that the person may choose. Slack shows each as a button that sends the command at once.
@@ -65,7 +71,8 @@ type Answer struct {
 	Form *model.Request `json:",omitempty"`
 	// Changes is the request for a list of changes, which the command line then fetches, because it may be too long for an answer.
 	Changes *model.Request `json:",omitempty"`
-	// Follows is true if the run's own message follows at once where the command was typed, so that Slack needs no answer.
+	// Follows is true if a message with the same news, such as the run's own, follows at once
+	// where the command was typed, so that Slack needs no answer.
 	Follows bool `json:"-"`
 	// Public is true when the channel should see the answer, not only the person who asked.
 	Public bool
@@ -98,7 +105,7 @@ func Refused(err error) (Answer, error) {
 		for _, command := range refusal.Next.Offers {
 			forms = append(forms, Filled{Label: command, Command: command})
 		}
-		return Answer{Text: refusal.Error(), Why: refusal.Text, Next: refusal.Next.Text, Bad: true, Forms: forms}, nil
+		return Answer{Text: refusal.Error(), Why: refusal.Text, Next: refusal.Next.Text, Input: refusal.Input, Bad: true, Forms: forms}, nil
 	}
 	if notFound, isNotFound := errors.AsType[*runs.NotFoundError](err); isNotFound {
 		return Answer{Text: notFound.Error(), Bad: true}, nil

@@ -2,6 +2,7 @@ package reply
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
@@ -102,6 +103,22 @@ type Preview struct {
 	Guarded bool     // the command needs approval
 	// Sequence is set if the command names a group. It is the run on the group, and Run is the one on the group's first cluster.
 	Sequence *runs.Run
+}
+
+// Blocker returns a refusal with the findings that stop the plan, or nil if it has none. A command on a group has none, because its
+// preview also has to say which cluster is stopped.
+func (p Preview) Blocker() error {
+	if _, isStopped := p.Run.Plan.Stopped(); !isStopped || p.Sequence != nil {
+		return nil
+	}
+
+	var sentences []string
+	for _, finding := range p.Run.Plan.WorstFirst() {
+		if finding.Level == model.Stop {
+			sentences = append(sentences, model.Advice{Text: finding.Text}.Ended().And(finding.Fix.Ended()).Text)
+		}
+	}
+	return &model.Refusal{Text: strings.Join(sentences, " ")}
 }
 
 // CoversAll reports whether an operation concerns all clusters when its command names none.

@@ -98,7 +98,7 @@ func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, proble
 			// No command of alsbot helps, so say what to do by hand.
 			verdict.Next = model.Advice{Text: worst.ByHand}
 		default:
-			verdict.Next = model.OfferOnly(worst.Next)
+			verdict.Next = model.Advice{Text: worst.ByHand}.And(model.OfferOnly(worst.Next))
 		}
 	}
 

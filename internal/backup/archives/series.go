@@ -201,6 +201,7 @@ const (
 	FlagMissing = "missing" // A restore puts back all that a host lacks.
 	FlagOf      = "of"      // It chooses series, by a name that Of takes.
 	FlagBeside  = "beside"  // A restore loads a database under another name.
+	FlagUndo    = "undo"    // A restore puts back what an earlier restore replaced.
 )
 
 // Of returns the backups that a person means by a name, such as that of a database or a folder. If some have exactly that name, those
@@ -287,4 +288,12 @@ func IsOf(archive backups.Archive, name string) bool {
 
 	words := strings.FieldsFunc(archive.File, func(r rune) bool { return r == '/' || r == ' ' })
 	return slices.Contains(words, name)
+}
+
+// AdviseOnMissingData returns the advice for a host's series whose new backup is suspect, because it contains much less than the last.
+// The command gets no button, because the data may have been removed on purpose.
+func AdviseOnMissingData(cluster, host, series string) model.Advice {
+	restore := model.Request{Operation: RestoreSource, Args: []string{model.Latest}, Cluster: cluster,
+		Flags: map[string][]string{FlagOf: {series}, model.FlagNode: {host}}}
+	return model.Advise("If data is missing, type %s to get the last good backup back.", model.Typed(restore.Command()))
 }

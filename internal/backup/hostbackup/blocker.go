@@ -79,7 +79,7 @@ func blockerOf(res model.Result) blocker {
 	case res.Key == "":
 		return blocker{why: "its step didn't run"}
 	case res.Unreachable, res.Cause == cause.Unreachable:
-		return blocker{"the host is unreachable", model.Advise("Check that the host is up. If it is gone, remove it from the config.")}
+		return blocker{"the host is unreachable", model.AdviseOnDeadHost(res.Node)}
 	// The step has no exit status, as after a timeout.
 	case res.Trouble != "":
 		return blocker{printed.Printable(res.Trouble, maxQuoted), res.Fix.AsSentence()}

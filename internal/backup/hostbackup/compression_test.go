@@ -35,8 +35,8 @@ func TestWhichSizeIsSuspectWhenTheCompressionChanges(t *testing.T) {
 			work := model.SeriesWork{Part: site, Path: tt.made.Path}
 			l.expect(&work, model.Cluster{}, nil)
 
-			if why := whySuspect(work, tt.made); why.isSet() != tt.isSuspect {
-				t.Errorf("got %q, want suspect: %t", why.why, tt.isSuspect)
+			if why := whySuspect(work, tt.made); (why != "") != tt.isSuspect {
+				t.Errorf("got %q, want suspect: %t", why, tt.isSuspect)
 			}
 		})
 	}

@@ -60,11 +60,13 @@ func searchesAll(r model.Request) bool {
 
 // backupsToSearch returns the backups that may contain the file of `restore --file`, the newest first, and the host that gets the file.
 func backupsToSearch(r model.Request, c model.Cluster) (candidates []backups.Archive, host string, err error) {
+	ofFile := model.FlagInput(flagFile)
 	if err := checkFile(r); err != nil {
-		return nil, "", err
+		return nil, "", ofFile.Blame(err)
 	}
 	if searchesAll(r) {
-		return backupsWithPath(r, c)
+		candidates, host, err = backupsWithPath(r, c)
+		return candidates, host, ofFile.Blame(err)
 	}
 
 	a, host, err := namedBackup(r, c)
@@ -78,8 +80,8 @@ func backupsToSearch(r model.Request, c model.Cluster) (candidates []backups.Arc
 		return nil, "", model.Refuse(next, "--file is for files, and backup %s is of %s", a.Run, a.File)
 	}
 	if nearestEnclosing(savedPaths(a), file) == "" {
-		return nil, "", model.Refuse(offerSearch(c, a, file), "backup %s doesn't have %s: it has only %s", a.Run, source.Quoted(file),
-			listPaths(savedPaths(a)))
+		return nil, "", ofFile.Blame(model.Refuse(offerSearch(c, a, file), "backup %s doesn't have %s: it has only %s",
+			a.Run, source.Quoted(file), listPaths(savedPaths(a))))
 	}
 
 	return []backups.Archive{a}, host, nil

@@ -317,7 +317,7 @@ func (rr *resticRun) clearSuspects(v *model.Verdict, c model.Cluster, planned []
 		if i < 0 {
 			continue
 		}
-		if whySuspect(rr.withMinSize(planned[i]), a).isSet() {
+		if whySuspect(rr.withMinSize(planned[i]), a) != "" {
 			continue
 		}
 

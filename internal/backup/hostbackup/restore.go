@@ -16,7 +16,7 @@ import (
 // With --beside, the second step only gives the loaded database its name.
 
 const (
-	flagUndo    = "undo"
+	flagUndo    = archives.FlagUndo
 	flagBeside  = archives.FlagBeside
 	flagPartial = "partial"
 	flagFile    = archives.FlagFile

@@ -1,6 +1,7 @@
 package hostbackup
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -220,12 +221,12 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, restic 
 	}
 
 	if !why.isSet() {
-		why = whySuspect(work, a)
-		if !why.isSet() {
-			why = whyMadeAnew(work, readRowCount(seen["contents"]))
-		}
+		tooLittle := cmp.Or(whySuspect(work, a), whyMadeAnew(work, readRowCount(seen["contents"])))
 		// An approver can accept a backup whose only fault is that it contains little.
-		a.OnlySmall = why.isSet()
+		a.OnlySmall = tooLittle != ""
+		if a.OnlySmall {
+			why = blocker{tooLittle, archives.AdviseOnMissingData(c.Name, work.Node, work.Part.Name())}
+		}
 	}
 	if why.isSet() {
 		a.Verdict = backups.Suspect
@@ -233,14 +234,14 @@ func newBackup(work model.SeriesWork, rs model.Results, c model.Cluster, restic 
 	return a, seen, why
 }
 
-// whyMadeAnew returns a blocker if a database is known to have been created after its last backup, and lacks most of that backup's rows.
-// Otherwise it returns the zero value. count is what the new backup counted.
-func whyMadeAnew(work model.SeriesWork, count rowCount) blocker {
+// whyMadeAnew says that a database is known to have been created after its last backup, and lacks most of that backup's rows.
+// Otherwise it returns "". count is what the new backup counted.
+func whyMadeAnew(work model.SeriesWork, count rowCount) string {
 	if count.created.IsZero() || !count.lacksMostOf(work.Rows, work.RowsAt) {
-		return blocker{}
+		return ""
 	}
-	return blocker{fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
-		prose.Count(int(count.rows), "row"), work.Rows), bringBack}
+	return fmt.Sprintf("the file is suspect, because the database was made anew, and has %s where the last backup has %d",
+		prose.Count(int(count.rows), "row"), work.Rows)
 }
 
 // addNotes collects what people should know about a new backup, from its plan and from its step's output. An example is a link whose target
@@ -287,18 +288,15 @@ func recordOf(work model.SeriesWork, seen map[string]string) (backups.Archive, b
 // isEmpty reports whether a backup contains no tables, accounts or files.
 func isEmpty(a backups.Archive) bool { return a.Files == "0" }
 
-var bringBack = model.Advise("If data is missing, bring it back, and back up again.")
-
-// whySuspect says why a file that was written completely is suspect: it is empty or too small. Otherwise it returns the zero value.
-func whySuspect(work model.SeriesWork, a backups.Archive) blocker {
+// whySuspect says why a file that was written completely is suspect: it is empty or too small. Otherwise it returns "".
+func whySuspect(work model.SeriesWork, a backups.Archive) string {
 	if isEmpty(a) && work.HasData {
-		return blocker{"the file is suspect, because it has no " + a.Source.Unit() + "s", bringBack}
+		return "the file is suspect, because it has no " + a.Source.Unit() + "s"
 	}
 	if size, minimum := comparedSize(work, a), work.MinSize; size < minimum {
-		return blocker{fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(minimum)),
-			bringBack}
+		return fmt.Sprintf("the file is suspect, because it has %s, and the minimum is %s", prose.Size(size), prose.Size(minimum))
 	}
-	return blocker{}
+	return ""
 }
 
 // describeNewBackup returns the result of a new backup for the verdict's table. seen contains the keys and values that its step printed.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/health/series"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
@@ -173,6 +174,9 @@ func failedWords(failed, incomplete []series.State) Words {
 	var clauses []string
 	first := slices.Concat(failed, incomplete)[0]
 	w := Words{Next: model.Typed("run " + first.Run)}
+	if first.Last == backups.Suspect {
+		w.ByHand = adviseOnSuspect(first).Text
+	}
 
 	if len(failed) > 0 && failed[0].IsWhole() {
 		clauses = append(clauses, fmt.Sprintf("its last export, run %s, %s", failed[0].Run, lastOutcome(failed[0])))
@@ -199,6 +203,21 @@ func failedWords(failed, incomplete []series.State) Words {
 
 	w.Text = strings.Join(clauses, "; ")
 	return w
+}
+
+// adviseOnSuspect says what to do about a series whose last backup is suspect. Only a person knows whether its data has shrunk on purpose.
+func adviseOnSuspect(state series.State) model.Advice {
+	if state.Shrunk == nil {
+		return model.Advise("Remove the cause that %s names, and back up again.", model.Typed("run "+state.Run))
+	}
+
+	cluster := model.Cluster{Name: state.Shrunk.Cluster}
+	repair := model.Advise("If data is missing, bring it back, and back up again.")
+	if state.Shrunk.Source != nil && state.Good != nil {
+		repair = archives.AdviseOnMissingData(cluster.Name, state.Host, state.Name)
+	}
+	accept := cluster.Command("backups accept", state.Shrunk.Run)
+	return repair.And(model.Advise("If it was removed on purpose, an approver can type %s.", accept))
 }
 
 // withGapAdvice returns w with advice about a gap: data that the last backup should contain, and doesn't.

@@ -52,7 +52,7 @@ func (f Facts) outageWords() Words {
 		ByHand: "Find out what has stopped the roles, and start them.",
 	}
 	if f.IsHosts() {
-		w.ByHand = "Start or repair the host. If it is gone, remove it from the config."
+		w.ByHand = "Start or repair the hosts that are down."
 	}
 	return w
 }
@@ -113,8 +113,9 @@ func (s *search) addOutage(outage machine.CheckResult) {
 	case machine.Silent:
 		kind, name = HostDown, ""
 		w.Text = outage.Host + " is unreachable"
-		if !s.IsHosts() {
-			w.ByHand = "Start or repair that node."
+		w.ByHand = "Start or repair that node."
+		if s.IsHosts() {
+			w.ByHand = model.AdviseOnDeadHost(outage.Host).Text
 		}
 	case machine.FailedCheck:
 		kind = CheckFails

@@ -32,6 +32,8 @@ type State struct {
 	Run  string `json:"run,omitempty"`
 	// Trouble and Fix are those of the newest backup, if that backup couldn't even be tried.
 	Trouble, Fix string `json:"-"`
+	// Shrunk is the newest backup if it is suspect only because it contains little, and otherwise nil.
+	Shrunk *backups.Archive `json:"-"`
 	// LastAt is when the newest backup ended.
 	LastAt time.Time `json:"last_at,omitzero"`
 	// Due is the time from which the series is overdue. It is zero if nobody expects a new backup.
@@ -152,6 +154,10 @@ func stateOf(sample backups.Archive, records []backups.Archive) State {
 		state.Last, state.Run = backup.Word(), backup.Of
 		state.LastAt = backup.At
 		state.Trouble, state.Fix = backup.Trouble, backup.Fix
+		state.Shrunk = nil
+		if backup.Verdict == backups.Suspect && backup.OnlySmall {
+			state.Shrunk = &backup
+		}
 		if backup.Good() {
 			backup.Core = nil
 			state.Good, state.Last = &backup, backup.Verdict

@@ -122,7 +122,7 @@ func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 	}
 
 	isBareRestoreOnHosts := op.Alias == "restore" && op.NeedsSources && len(r.Flags) == 0
-	takesID := op.Name == "run" || isBareRestoreOnHosts
+	takesID := op.Name == "run" || op.Name == "undo" || isBareRestoreOnHosts
 	return takesID && !isLatestOrID(r.Arg(0))
 }
 
@@ -213,6 +213,10 @@ func (s sentence) matches(syn synonym) bool {
 		}
 	}
 
+	if syn.alone && s.saysMoreThan(syn.words+" "+syn.answers) {
+		return false
+	}
+
 	// `disable nginx` and `continue RUN` aren't about a schedule. The list named matches a host, or any word that the table doesn't know.
 	lacksSchedule := syn.names == asSchedule && !s.hasAny(timers+" "+schedule)
 	if lacksSchedule && (s.hasAny(named) || s.runID != "") {
@@ -222,6 +226,11 @@ func (s sentence) matches(syn synonym) bool {
 	// `list users` isn't about hosts.
 	listsSomethingElse := syn.words == listing && s.hasAny(named)
 	return !listsSomethingElse
+}
+
+// saysMoreThan reports whether a sentence has a host, a flag, or a word of meaning that isn't in a list.
+func (s sentence) saysMoreThan(list string) bool {
+	return len(s.hosts) > 0 || len(s.flags) > 0 || len(s.wordsExcept(list+" "+idle)) > 0
 }
 
 // onlyReads reports whether an operation without flags changes nothing.
@@ -267,7 +276,7 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 	}
 
 	reads := onlyReads(op)
-	names, unused := syn.leftoverWords(s, reads)
+	names, unused := syn.leftoverWords(s, reads, around)
 	// With asSeries, the command takes the name of backed-up data, such as a database, and finds the backups by itself.
 	namesOneBackup := syn.names == asSeries && s.runID != "" // No guess may put another backup in the place of a typed ID.
 	if p.refusalHelpsMore(typed, op, s, names) || namesOneBackup {
@@ -327,12 +336,13 @@ func lacksArgument(err error) bool {
 // leftoverWords returns the words of a typed sentence that its entry in the table of synonyms doesn't explain. In "restart nginx tomorrow",
 // names contains "nginx", because such a word may name a package, a service or a database. unused contains "tomorrow", because it asks for
 // something that the command doesn't do, as an exception would too. reads is true if the command only reads.
-func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string) {
+func (syn synonym) leftoverWords(s sentence, reads bool, around Surroundings) (names, unused []string) {
 	accounted := []string{syn.words, syn.answers, idle, showing}
 	if !reads {
 		accounted = []string{syn.words, syn.answers, fillers, doing, "last latest only", exceptions, fixes, machines, updating, backingUp}
 	}
 
+	namesCVE := slices.ContainsFunc(s.words, cveID.MatchString)
 	for _, text := range s.wordsExcept(strings.Join(accounted, " ")) {
 		// For a command on a schedule, only a negation matters.
 		if syn.names == asSchedule && !isAmong(text, negations) {
@@ -341,7 +351,10 @@ func (syn synonym) leftoverWords(s sentence, reads bool) (names, unused []string
 
 		isTimeOrNegation := isAmong(text, later+" "+earlier+" "+negations) || clockTime.MatchString(text)
 		isOtherTopic := reads && isAmong(text, vocabulary())
-		if isTimeOrNegation || isOtherTopic {
+		// A CVE already says what the command is about, so the words around it are prose, unless they are known names.
+		isAroundCVE := namesCVE && !s.isName(text, syn.names, around)
+		isProse := isAroundCVE || isAmong(text, auxiliaries)
+		if isTimeOrNegation || isOtherTopic || isProse {
 			unused = append(unused, text)
 		} else {
 			names = append(names, text)
@@ -405,7 +418,8 @@ func (p *parser) refusalHelpsMore(typed []word, guessed model.Operation, s sente
 	if isForOtherKind && strings.Contains(other.Name, " ") {
 		return true
 	}
-	if !found {
+	// `undo` takes only the ID of a run. With other words, such as a package, it is the everyday word for another command.
+	if !found || typedOp.Name == "undo" {
 		return false
 	}
 

@@ -309,7 +309,7 @@ func (p *parser) takeFlag(op model.Operation, typed word, following []word) ([]w
 	}
 
 	if err := p.setFlag(op, flag, value); err != nil {
-		return nil, err
+		return nil, model.FlagInput(flag.Name).Blame(err)
 	}
 	return left, nil
 }
@@ -483,7 +483,7 @@ func (p *parser) checkArgs(op model.Operation) error {
 
 		for _, v := range values {
 			if err := checkArg(op, param, v); err != nil {
-				return err
+				return model.Input(param.Name).Blame(err)
 			}
 		}
 
@@ -522,7 +522,8 @@ func checkArg(op model.Operation, param model.Param, value string) error {
 // refuseMissing refuses a request that lacks the named argument or flag. The refusal has Lacks set, so that a form can ask for the value.
 func refuseMissing(op model.Operation, name, help string) error {
 	next := usageLine(op)
-	return &model.Refusal{Text: fmt.Sprintf("`%s` needs %s, %s", op.Name, name, strings.TrimSuffix(help, ".")), Next: next, Lacks: true}
+	return &model.Refusal{Text: fmt.Sprintf("`%s` needs %s, %s", op.Name, name, strings.TrimSuffix(help, ".")), Next: next,
+		Lacks: true, Input: model.Input(name)}
 }
 
 func usageLine(op model.Operation) model.Advice {

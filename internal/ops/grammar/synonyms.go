@@ -19,6 +19,8 @@ type synonym struct {
 	advice string
 	// doesMore is true if the command does more than the words ask for, so that it gets no button.
 	doesMore bool
+	// alone is true if the entry matches only a text that has no host, no flag, and no other word of meaning.
+	alone bool
 }
 
 // place is where a command takes a name.
@@ -35,16 +37,18 @@ const (
 // Each of these lists contains words with one meaning. A word may also be typed with a plural s.
 const (
 	listing = "list ls"
-	showing = listing + " show see view get display print tell give what whats which any check status state info " +
-		"did does do was were is are has have"
-	waiting = "available pending waiting outstanding missing due need needed required"
-	newest  = "last latest newest recent"
-	asking  = showing + " " + waiting + " " + newest + " when ok"
+	// The auxiliaries are never the name of a package or a service.
+	auxiliaries = "did does do was were is are has have"
+	showing     = listing + " show see view get display print tell give what whats which any check status state info " + auxiliaries
+	waiting     = "available pending waiting outstanding missing due need needed required"
+	newest      = "last latest newest recent"
+	asking      = showing + " " + waiting + " " + newest + " when ok"
 	// changing contains the words that always ask for a change. The words of verbOrNoun may also name what a question is about.
 	changing = "install apply restart bounce remove delete purge uninstall add deploy mute silence clean cleanup clear prune rotate " +
 		"stop kill cancel abort disable enable start create make take set reset wipe erase drop destroy shutdown poweroff"
 	verbOrNoun = "backup dump snapshot export archive copy patch update upgrade reboot restore fix repair run schedule change"
-	doing      = "now take make create run start do new trigger go"
+	ordering   = "now take make create run start do trigger go"
+	doing      = ordering + " new"
 	backingUp  = "backup dump snapshot export archive copy copies"
 	updating   = "patch patches patching patched update updating updated upgrade upgrading upgradable dist-upgrade full-upgrade install apply"
 	fixes      = "cve security vulnerability vulnerabilities vulnerable vuln outdated uptodate package"
@@ -115,6 +119,7 @@ var synonyms = []synonym{
 	{words: "schedule scheduled", onHosts: "schedule list", onALS: "schedule list",
 		advice: "Schedules are in alsbot's config, and --at starts one command later. To list the schedules, type %s."},
 
+	{words: "undo rollback revert", answers: "last latest change restore", onHosts: "undo", onALS: "undo", names: asArgument, alone: true},
 	{words: "restore + test try verify check", onHosts: "backups rehearse latest", names: asSeries},
 	{words: "restore + list ls show status history restores", onHosts: "runs", advice: "Restores are among the runs. To list those, type %s."},
 	{words: "restore recover undelete", onHosts: "backups restore latest", names: asSeries},
@@ -170,11 +175,11 @@ var synonyms = []synonym{
 	{words: "apt apt-get + update upgradable", onHosts: "os status", onALS: "os status"},
 	{words: updating + " + " + showing + " " + waiting, answers: "os security package new " + machines,
 		onHosts: "os status", onALS: "patch status", names: asArgument},
-	{words: "install apply " + doing + " + " + updating + " " + fixes, answers: waiting, onHosts: "os patch",
+	{words: "install apply " + ordering + " + " + updating + " " + fixes, answers: waiting, onHosts: "os patch",
 		names: asArgument, advice: toInstall},
 	{words: "patches updates upgrades", answers: "os security package new", onHosts: "os status", names: asArgument},
 	{words: "patch upgrade update", onHosts: "os patch", names: asArgument, advice: toInstall},
-	{words: fixes, answers: "os affected by open fixes " + waiting + " " + machines, onHosts: "os status", onALS: "os status",
+	{words: fixes, answers: "os affected by open new fixes " + waiting + " " + machines, onHosts: "os status", onALS: "os status",
 		names: asArgument},
 	{words: "version + " + named, answers: "installed", onHosts: "os status", names: asArgument},
 	{words: "os + update", onALS: "os patch", advice: toInstall},

@@ -67,7 +67,8 @@ func ProducedFiles(p model.Plan, c model.Cluster, rs model.Results) (files []bac
 			findings = append(findings, finding)
 		case failedVerification:
 			file.Verdict = backups.Suspect
-			findings = append(findings, model.Finding{Text: file.Path + " is suspect, and replaces no earlier backup."})
+			findings = append(findings, model.Finding{Text: file.Path + " is suspect, and replaces no earlier backup.",
+				Fix: model.Advise("Repair what the failed verification names, and back up again.")})
 		}
 
 		files = append(files, file)

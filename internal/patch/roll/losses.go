@@ -95,7 +95,7 @@ func configHint(lost []baseline.Loss) string {
 			entries = append(entries, loss.Words("", "").Entry)
 		}
 	}
-	return "To turn this check off, add " + english.WordSeries(prose.Unique(entries), "and") + " to roll.ignore"
+	return "If that is no fault, add " + english.WordSeries(prose.Unique(entries), "and") + " to roll.ignore"
 }
 
 // fixOfLoss tells a person what to do about the first thing that stopped working on the first failed host, such as a service or a port.
@@ -162,7 +162,7 @@ func explainByServices(v *model.Verdict, c model.Cluster, allStops []stop, reque
 		// No setting of the config lets a roll accept the loss of the requested service.
 		lostRequested := check.Lost[0].Name == requested && check.Lost[0].Part == baseline.PartServices
 		if !lostRequested {
-			v.Report = strings.TrimSpace(v.Report+"\n"+configHint(check.Lost)) + ".\n"
+			v.LastResort = configHint(check.Lost) + "."
 		}
 		QuoteJournal(v, check.Journal)
 	case first.step.Guard == turn.StopsTurn && len(check.RestartRisks) > 0:

@@ -112,8 +112,7 @@ func unreachableFinding(c model.Cluster, nodes []string) model.Finding {
 	fix := model.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
 		model.Typed("kato node remove --skip-detach "+shell.Names(nodes[0])))
 	if c.IsHosts() {
-		fix = model.Advise("Check that the host is up and that sshd is running there. " +
-			"If it is permanently gone, remove it from the config.")
+		fix = model.AdviseOnDeadHost(nodes[0])
 	}
 
 	return model.Finding{

@@ -36,6 +36,7 @@ func (c Cleaner) maskVerdict(stored *model.Verdict) *model.Verdict {
 	v.Summary = c.Secrets(v.Summary)
 	v.Said = c.maskTexts(v.Said)
 	v.Report = c.Secrets(v.Report)
+	v.LastResort = c.Secrets(v.LastResort)
 	v.Sheet = c.Secrets(v.Sheet)
 	if v.Abridged != nil {
 		v.Abridged = new(c.Secrets(*v.Abridged))

@@ -117,10 +117,15 @@ func (w *week) freeze(person string, f *freeze) {
 	if !f.backups {
 		text += " --stop-backups"
 	}
-	if strings.Contains(w.say(person, text).Text, "is frozen") {
+	if w.isAccepted(w.say(person, text).Text) {
 		f.from = time.Now()
 		w.freezes = append(w.freezes, f)
 	}
+}
+
+// isAccepted reports whether the answer to `freeze` or `unfreeze` means that the command took effect. The news itself goes to the channel.
+func (w *week) isAccepted(answer string) bool {
+	return w.canTalk() && !strings.Contains(answer, "⚠️") && !strings.Contains(answer, "Nothing")
 }
 
 // unfreeze has a person end the freeze with a reason, or the only freeze.
@@ -136,7 +141,7 @@ func (w *week) unfreeze(person, reason string) {
 		answer = w.pressUnfreeze(person, reason)
 		w.seen[endedOneFreeze]++
 	}
-	if strings.Contains(answer, "has ended") {
+	if w.isAccepted(answer) {
 		present[i].until = now
 	}
 }

@@ -205,7 +205,7 @@ func (f *fleet) reload(edit func(*fleetSettings)) {
 
 func (f *fleet) freeze(group string, fr *freeze) {
 	answer := f.say(scene.Ann, fmt.Sprintf("freeze @%s --until %s --stop-backups --reason %s", group, f.typed(fr.until), fr.reason))
-	if !strings.Contains(answer.Text, "frozen until") {
+	if !f.isAccepted(answer.Text) {
 		return
 	}
 	fr.from = time.Now()

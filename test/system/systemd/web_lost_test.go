@@ -72,7 +72,7 @@ func TestAnIgnoredSiteStopsNoRoll(t *testing.T) {
 	withNginx(s.web1, "server { server_name shop.example.com www.shop.example.com; "+nginxPHP+" }")
 	s.Publish(hostbed.Security, s.Cart("2", false))
 	id := s.fails("os patch", "Also affected: www.shop.example.com")
-	s.says(s.End(id).Verdict.Report, "add shop.example.com .*to roll.ignore")
+	s.says(s.End(id).Verdict.LastResort, "add shop.example.com .*to roll.ignore")
 	for _, entry := range []string{"nginx", "80", "sites", "shop.example.com"} {
 		s.ignore(entry)
 		if status := s.ask("status"); strings.Contains(status, "answers 500") {
