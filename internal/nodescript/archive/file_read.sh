@@ -1,5 +1,6 @@
 #: name alsbot-file
 . archive/parts/mount_of.sh
+. archive/parts/checksum.sh
 LC_ALL=C; export LC_ALL
 file=$1 new=$2
 state=read
@@ -14,5 +15,5 @@ if [ "$state" != read ]; then
   exit 0
 fi
 size=$(wc -c <"$file" | tr -d ' ')
-sum=$(sha256sum <"$file") || exit 1
+sum=$($sha256 <"$file") || exit 1
 printf 'size=%s\nsha256=%s\nfiles=1\ntar=0\nstate=read\n' "$size" "${sum%% *}"

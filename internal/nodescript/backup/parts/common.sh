@@ -21,6 +21,8 @@ stopped_containers=$dir/.alsbot-stopped-$tag
 # container.sh sets this variable for a server in a container.
 container_id=
 
+. archive/parts/checksum.sh
+
 say() { printf '%s=%s\n' "$1" "$2"; }
 hex() { printf %s "$1" | od -An -v -tx1 | tr -d ' \n'; }
 bytes() { stat -c %s -- "$1"; }

@@ -5,7 +5,7 @@ beside=
 partial=
 unchanged() {
 	[ -f "$1" ] || fail missing "$1"
-	now=$(sha256sum <"$1") || fail unreadable "$1"
+	now=$($sha256 <"$1") || fail unreadable "$1"
 	[ "${now%% *}" = "$2" ] || fail altered "$1"
 }
 unchanged "$file" "$sum"

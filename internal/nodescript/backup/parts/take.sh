@@ -39,7 +39,7 @@ store() {
 # The shell reports only the last status of a pipe, so the command prints a line when it has succeeded.
 write_file() {
 	: >"$part"
-	$yielding sha256sum <"$part.sum" >"$temp/sum" &
+	$yielding $sha256 <"$part.sum" >"$temp/sum" &
 	summing=$!
 	said=$({ { "$@" && echo alsbot-dumped >&2; } | tee -- "$part.sum" | store; } 2>&1)
 	case $?:$said in
@@ -52,9 +52,15 @@ write_file() {
 	[ -s "$part" ] || fail damaged 'the file is empty'
 }
 
+# Each question to a server in a container takes a tenth of a second, so these are asked at the same time.
+{ replication 2>/dev/null || say replication unread; } >"$temp/replication" &
+asking=$!
+tables >"$temp/tables" 2>/dev/null &
+listing=$!
 measure "$@"
-replication 2>/dev/null || say replication unread
-tables >"$temp/tables" 2>/dev/null || say note "uncompared $name"
+wait $asking && cat "$temp/replication"
+wait $listing || say note "uncompared $name"
+
 save
 
 sync -- "$part" &

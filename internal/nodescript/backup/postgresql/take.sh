@@ -6,4 +6,5 @@
 . backup/postgresql/parts/server.sh
 . backup/postgresql/parts/dump.sh
 enter_container ''
+remember_socket
 . backup/parts/take.sh

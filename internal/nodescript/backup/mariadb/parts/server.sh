@@ -127,7 +127,8 @@ blame() {
 
 # replication prints the facts that replication.go reads.
 replication() {
-	sql mysql -e "select 'readonly=yes' from dual where @@read_only not in ('0', 'OFF')" || return
+	sql mysql -e "select 'readonly=yes' from dual where @@read_only not in ('0', 'OFF');
+		select concat('follower=', host) from information_schema.processlist where command like 'Binlog Dump%'" || return
 	channels=$(sql mysql --column-names --vertical -e "$sources") || return
 	printf '%s\n' "$channels" | awk '{ value = $0; sub(/^[^:]*: /, "", value) }
 		$1 ~ /^(Master|Source)_Host:/ { print "source=" value }
@@ -136,14 +137,10 @@ replication() {
 		$1 ~ /^Last_(IO|SQL)_Error:/ && value != "" { sub(/ Query: .*/, "", value); sub(/.* message: /, "", value);
 			print "detail=" substr(value, 1, 300) }
 		$1 ~ /^Seconds_Behind_(Master|Source):/ { print "behind=" value }' | without_values
-	sql mysql -e "select concat('follower=', host) from information_schema.processlist where command like 'Binlog Dump%'" || return
 	# Each server knows only some of these statements.
-	printf '%s\n' 'show master status;' 'show binary log status;' | sql mysql --force 2>/dev/null |
-		awk -F '\t' '$3 != "" { print "logged=" $3 }'
-	printf '%s\n' "select 'group=Galera' from dual where @@wsrep_on;" \
+	printf '%s\n' 'show master status;' 'show binary log status;' "select 'group=Galera' from dual where @@wsrep_on;" \
 		"select 'group=Group Replication' from performance_schema.replication_group_members where member_state = 'ONLINE' limit 1;" |
-		sql mysql --force 2>/dev/null
-	return 0
+		sql mysql --force 2>/dev/null | awk -F '\t' '/^group=/ { print } $3 != "" { print "logged=" $3 }'
 }
 
 # unreadable PATTERN prints the live tables that can't be opened, with an error whose number matches a pattern.

@@ -39,7 +39,7 @@ oversee() {
 
 # through COMMAND gives the archive to a command, and sets $worked. It ends the script unless that was the recorded archive.
 through() {
-	sha256sum <"$try/summed" >"$try/sum" &
+	$sha256 <"$try/summed" >"$try/sum" &
 	summing=$!
 	tee "$try/summed" <&3 >"$try/read" &
 	reader=$!

@@ -148,13 +148,15 @@ SQL
 load() {
 	[ -n "$name" ] || { add_roles "$1"; return; }
 	archive=$1 refused=broken
-	is_intact || return
+	is_intact &
+	testing=$!
+	remember_socket
 	[ -z "$2" ] || add_roles "$2" || return
 	[ -z "$partial" ] || refused=left-out
 	sort_entries && create_staging || return
 	stage functions $refused && timescale "$staging" pre || return
 	guide indexed && stage tables $refused && defer_checks >"$temp/checks.sql" || return
-	guide all && stage rows $refused && guide indexed && stage indexes $refused && guide all || return
+	wait $testing && guide all && stage rows $refused && guide indexed && stage indexes $refused && guide all || return
 	attempt $refused "$staging" <"$temp/checks.sql" >"$temp/unchecked" && cat "$temp/unchecked" || return
 	! grep -q '^note=broken ' "$temp/unchecked" || return
 	! has_entries grants || { choose grants && read_dump -L "$stages/grants" -f - >"$temp/grants.sql" &&

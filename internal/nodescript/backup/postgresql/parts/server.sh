@@ -25,9 +25,21 @@ client() (
 	[ "$version" -lt 10 ] || options="$options -c idle_in_transaction_session_timeout=0"
 	[ "$version" -lt 17 ] || options="$options -c transaction_timeout=0"
 	[ -z "$container_id" ] || { client_inside "PGDATABASE=$database" "PGOPTIONS=$options" "$@"; return; }
-	if [ -n "${scratch-}" ]; then set -- "PATH=$bin" "PGHOST=$scratch" "$@"; else set -- PATH=/usr/bin:/bin "PGCLUSTER=$server" "$@"; fi
+
+	if [ -n "${scratch-}" ]; then
+		set -- "PATH=$bin" "PGHOST=$scratch" "$@"
+	elif [ -n "${live_socket-}" ]; then
+		set -- "PATH=$bin" "PGHOST=${live_socket% *}" "PGPORT=${live_socket##* }" "$@"
+	else
+		set -- PATH=/usr/bin:/bin "PGCLUSTER=$server" "$@"
+	fi
 	as postgres env -i "PGDATABASE=$database" "PGOPTIONS=$options" "$@"
 )
+
+# remember_socket lets later clients go to the host's server without Debian's wrapper, which takes longer to start than most of them run.
+remember_socket() {
+	[ -n "$container_id" ] || live_socket=$(printf '%s\n' '\echo :HOST :PORT' | sql template1 2>/dev/null | grep -x '/.* [0-9][0-9]*')
+}
 
 # sql DATABASE [OPTION...] runs the statements of its input.
 sql() (
