@@ -37,6 +37,12 @@ if command -v zstd >/dev/null; then unzipper='zstd -qf'; else unzipper='gzip -f'
 zip=--use-compress-program=$unzipper
 decompress() { $unzipper -dc; }
 
+# decompressed COMMAND... gives a command the contents of the backup on its input. It fails if the command fails, or the backup is damaged.
+# tar's own option for that would copy the input once more, in small pieces.
+decompressed() {
+	{ { decompress 3>&- || echo failed >&3; } | { "$@" 3>&- || echo failed >&3; cat >/dev/null; } >&4; } 3>&1 | { ! grep -q .; }
+} 4>&1
+
 # now prints the time in milliseconds.
 now() { date +%s%3N; }
 

@@ -44,6 +44,6 @@ compare_saved() {
 
 # inspect reads a whole archive, and counts what it has.
 inspect() {
-	{ tar -tf - "$zip" --block-number --totals -P <"$1" 2>"$temp/totals" && echo succeeded; } |
+	{ decompressed tar -tf - --block-number --totals -P <"$1" 2>"$temp/totals" && echo succeeded; } |
 		totals=$temp/totals awk -f backup/paths/awk/count.awk
 }

@@ -11,7 +11,7 @@ start_scratch() { :; }
 load() {
 	target=${scratch:-$unpacked}
 	as root mkdir -p -m 700 -- "$target" || return
-	warnings=$(archiver "$zip" -xpf - --warning=no-timestamp -C "$target" <"$1" 2>&1) || { echo "$warnings" && return 1; }
+	warnings=$(decompressed archiver -xpf - --warning=no-timestamp -C "$target" <"$1" 2>&1) || { echo "$warnings" && return 1; }
 	[ -z "$warnings" ] || note tar "$(complaint "$warnings")"
 }
 
