@@ -51,7 +51,7 @@ func TestNoCutOrEmptyFileCountsAsABackup(t *testing.T) {
 		"head -c $((size / 2))":      all,
 		"head -c $((size * 9 / 10))": all,
 		"head -c 512":                all, // The archive then ends between two of its entries.
-		`sed '/^-- Table structure for table .pages/Q; /^ALTER ROLE/Q'`: {wiki, "roles of PostgreSQL"},
+		`sed '/^-- Table structure for table .pages/Q; /^ALTER ROLE/Q'`: {shop, wiki, "roles of PostgreSQL"},
 	} {
 		spoil(n, filter)
 		verified := ids(s.do("backup", runs.Failed))
@@ -69,7 +69,7 @@ func TestNoCutOrEmptyFileCountsAsABackup(t *testing.T) {
 			"roles of PostgreSQL")
 	}
 	n.Run(`cd /var/backups/alsbot; ls $1`, good)
-	s.equal("the number of files", n.Run(list+" | wc -l"), "5") // Two files have passed a filter that isn't meant for them.
+	s.equal("the number of files", n.Run(list+" | wc -l"), "4") // The archive has passed the filter that isn't meant for it.
 
 	spoilPrograms(n, compressor, "cat")
 	psql(n, "shop", "drop schema public cascade")

@@ -29,7 +29,7 @@ client() (
 	if [ -n "${scratch-}" ]; then
 		set -- "PATH=$bin" "PGHOST=$scratch" "$@"
 	elif [ -n "${live_socket-}" ]; then
-		set -- "PATH=$bin" "PGHOST=${live_socket% *}" "PGPORT=${live_socket##* }" "$@"
+		set -- "PATH=$bin:/usr/bin:/bin" "PGHOST=${live_socket% *}" "PGPORT=${live_socket##* }" "$@"
 	else
 		set -- PATH=/usr/bin:/bin "PGCLUSTER=$server" "$@"
 	fi
