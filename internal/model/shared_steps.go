@@ -58,7 +58,7 @@ func insertionIndex(shared []*Step, step, previous *Step) int {
 }
 
 // stepKind is what the steps of different hosts must have in common to be merged. delegate is set if another host runs the step.
-type stepKind struct{ name, argv, terms, delegate string }
+type stepKind struct{ name, script, argv, terms, delegate string }
 
 // stepOccurrence identifies the steps that are merged: the nth step of one kind on each host.
 type stepOccurrence struct{ kind, nth int }
@@ -79,7 +79,14 @@ type kindOnHost struct {
 // count records one more step for a host, and returns the key by which it is merged with the equal steps of other hosts. Steps are of
 // one kind if their names, commands and conditions are equal. The key says, for example, "the host's second step of kind 3".
 func (c *stepCounter) count(step Step, host string) stepOccurrence {
-	kind := stepKind{name: step.Name, argv: strings.Join(step.Argv, "\x00"), terms: strings.Join(step.TermLines(), "\x00")}
+	kind := stepKind{name: step.Name, terms: strings.Join(step.TermLines(), "\x00")}
+	argv := step.Argv
+	if step.IsScript() { // Joining the script too would copy it for each host.
+		kind.script = argv[2]
+		argv = slices.Concat(argv[:2], []string{""}, argv[3:])
+	}
+	kind.argv = strings.Join(argv, "\x00")
+
 	// Another host, such as a load balancer, runs the step for this host.
 	if host != step.Node {
 		kind.delegate = "on " + step.Node
