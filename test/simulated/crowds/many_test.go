@@ -1,6 +1,7 @@
 package crowds
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"alsbot/internal/model"
 	"alsbot/internal/runs"
 	"alsbot/sim/crowd"
 	"alsbot/sim/scene"
@@ -136,7 +138,7 @@ func TestAProcedureOnManyHostsKeepsItsTableForPrograms(t *testing.T) {
 	})
 }
 
-func TestTheRecordAndTheOutputOfALargeRollKeepWhatMatters(t *testing.T) {
+func TestEachViewOfALargeRollKeepsWhatMatters(t *testing.T) {
 	sweep.Slow(t)
 	onSite(t, setup{budget: "100%"}, func(s site) {
 		s.Change("web30", func(h *crowd.Host) { h.SickAfterBoot = true })
@@ -145,5 +147,17 @@ func TestTheRecordAndTheOutputOfALargeRollKeepWhatMatters(t *testing.T) {
 
 		s.says(s.Say(scene.Ann, "run "+id).Text, "on web30: ", ": exit 0", ": not run", "verdict")
 		s.says(s.Say(scene.Ann, "output "+id).Text, "Setting up library")
+
+		ann := runs.Principal{Source: runs.FromSlack, ID: scene.Ann}
+		form, err := s.Engine().Form(s.t.Context(), ann, model.Request{Operation: "os undo", Cluster: "web"}, scene.Prod)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.says(fmt.Sprint(form.Named[model.NamesUpdate]), id, "library0")
+
+		var sent runs.Run
+		if err := json.Unmarshal(s.Get("/runs/"+id+"?brief"), &sent); err != nil || sent.Plan.Digest() != s.Run(id).Plan.Digest() {
+			t.Errorf("the command line gets another plan: %v", err)
+		}
 	})
 }
