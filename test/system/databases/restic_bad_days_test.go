@@ -29,7 +29,8 @@ func (s resticSite) intercept(command, script string) {
 }
 
 func TestASnapshotHasWhatAnArchiveWouldHave(t *testing.T) {
-	const patterns = `exclude: ["*.log", "cache/*.tmp", "draft[!1]", "/srv/photos/$HOME", node_modules]`
+	const patterns = `exclude: ["*.log", "cache/*.tmp", "draft[!1]", "/srv/photos/$HOME", node_modules, ` +
+		`"/srv/photos/*.thumb", "/srv/app/*.old", "?.gif"]`
 	withEachRestic(t, 1, "sources: [{paths: [/srv/photos, /srv/app], "+patterns+"}]", func(s resticSite) {
 		n := s.web1
 		s.Publish(hostbed.Main, n.DebianUpdates(*suite, "strace", "sqlite3")...)
@@ -38,7 +39,7 @@ func TestASnapshotHasWhatAnArchiveWouldHave(t *testing.T) {
 			for f in old.jpg a.log cache/deep/b.tmp cache/deep/b.keep draft1 draft2 '$HOME' a/node_modules/m 'cache/odd [1] .tmp' 'ä "x".jpg' '*'; do
 				head -c 9000 /dev/urandom >"$f"
 			done; ln -s a/file short; echo file >a/file; truncate -s 3M sparse; setfacl -m u:backup:r draft1; echo code >/data/app/code
-			chown www-data /data/app`)
+			touch b.thumb cache/deep/c.thumb /data/app/code.old /data/app/kept.thumb 1.gif ./-.gif ä.gif; chown www-data /data/app`)
 		archive := s.do("backup", runs.Succeeded)
 		want := s.archived(archive)
 

@@ -13,15 +13,15 @@ receipt=$1 address=$2 local=$3 expected=$4 host=$5 reads=$6
 shift 6
 trap 'exit 143' TERM
 
-# write_exclusions gives restic the patterns that mean the same to it as to tar. find lists what the others match.
+# write_exclusions gives restic the patterns in its own form. For a pattern that has no exact form, find lists the remaining files.
 write_exclusions() {
-	# shellcheck disable=SC2016 # The dollar is a character of the pattern.
-	simple='^\*\{0,1\}[^][/*?\\$!#[:space:]]\{1,\}\*\{0,1\}$'
-	grep -e "$simple" "$temp/excluded" >"$temp/exclusions"
-	grep -v -e "$simple" "$temp/excluded" >"$temp/intricate"
+	perl -e $(cat backup/restic/perl/wildcards.pl) "$temp/translated" <"$temp/excluded" >"$temp/exclusions" || return
+	grep -vxFf "$temp/translated" "$temp/excluded" >"$temp/intricate"
+	while IFS= read -r pattern; do set -- "$@" -o -path "$pattern" -o -path "*/$pattern"; done <"$temp/intricate"
+
 	{
 		printf '%s\0' "$dir"
-		[ ! -s "$temp/intricate" ] || walk_without "$temp/intricate" -print0 -false <"$temp/paths"
+		[ $# = 0 ] || walk_without "$temp/translated" -true '(' -false "$@" ')' -prune -print0 <"$temp/paths"
 		tr '\n' '\0' <"$temp/journals"
 	} | perl -e $(cat backup/restic/perl/patterns.pl) >>"$temp/exclusions"
 }
