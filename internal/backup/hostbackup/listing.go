@@ -125,7 +125,7 @@ func (l *listing) remarkOnEnded(sources []source.Source) {
 			continue
 		}
 
-		wasVerified := slices.ContainsFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() })
+		_, wasVerified := l.lastVerified(part)
 		switch {
 		case part.Kind == source.Compose && wasVerified:
 			goneStacks = append(goneStacks, part.Name())
@@ -321,6 +321,16 @@ func (l *listing) add(part source.Part, why blocker) {
 // has reports whether any series belongs to a part.
 func (l *listing) has(part source.Part) bool {
 	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool { return part.Includes(work.Part) })
+}
+
+// lastVerified returns the newest verified backup of a part's series, and whether there is one.
+func (l *listing) lastVerified(part source.Part) (backups.Archive, bool) {
+	name := part.Name()
+	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool { return a.File == name })
+	if i < 0 {
+		return backups.Archive{}, false
+	}
+	return l.verified[i], true
 }
 
 // isClosed reports whether a database exists, but accepts no connections.

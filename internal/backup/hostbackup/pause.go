@@ -2,6 +2,7 @@ package hostbackup
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,38 +21,43 @@ import (
 // lockedTables is used in the place of a container's name when a dump locks tables.
 const lockedTables = "tables"
 
-// pauseOptions returns the options that let a backup's script pause database containers while it archives files, or lock tables during
-// a dump. If a pause didn't fit into backup.max_pause in the last verified backup, the script only measures how long it would take.
-func (l *listing) pauseOptions(part source.Part, c model.Cluster) []string {
+// pauseMarks returns the marks that let the scripts of a host's backup pause database containers while they archive files.
+func (l *listing) pauseMarks(c model.Cluster) (marks []string) {
+	names := l.pausableContainers(termsOn(c, l.hostRun.host))
+	if c.MaxPause == 0 || len(names) == 0 {
+		return nil
+	}
+
+	for _, name := range names {
+		marks = append(marks, "pause="+name)
+	}
+	return append(marks, "max-pause="+maxPauseSeconds(c))
+}
+
+func maxPauseSeconds(c model.Cluster) string { return strconv.Itoa(int(c.MaxPause.Seconds())) }
+
+// pauseOptions returns the options that let the dump of one part lock tables, or that keep its archive from pausing some containers.
+// If a lock or a pause didn't fit into backup.max_pause in the last verified backup, the script only measures how long it would take.
+func (l *listing) pauseOptions(part source.Part, c model.Cluster) (options []string) {
 	if c.MaxPause == 0 {
 		return nil
 	}
 
-	var names []string
-	switch {
-	case !part.Kind.HasServers():
-		names = l.pausableContainers(termsOn(c, l.hostRun.host))
-	case part.Database != "" && part.Kind.StandsFor(source.MariaDB):
-		names = []string{lockedTables}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-
-	var overruns map[string]time.Duration
-	if i := slices.IndexFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() }); i >= 0 {
-		overruns = l.verified[i].Overruns
-	}
-
-	options := []string{"--max-pause=" + strconv.Itoa(int(c.MaxPause.Seconds()))}
-	for _, name := range names {
-		if overruns[name] > c.MaxPause {
+	last, _ := l.lastVerified(part) // A series without a backup has no overruns.
+	for _, name := range slices.Sorted(maps.Keys(last.Overruns)) {
+		if last.Overruns[name] > c.MaxPause {
 			options = append(options, "--time="+name)
-		} else {
-			options = append(options, "--pause="+name)
 		}
 	}
-	return options
+
+	mayLockTables := part.Database != "" && part.Kind.StandsFor(source.MariaDB)
+	if !mayLockTables {
+		return options
+	}
+	if options == nil {
+		options = []string{"--pause=" + lockedTables}
+	}
+	return slices.Insert(options, 0, "--max-pause="+maxPauseSeconds(c))
 }
 
 // pausableContainers returns the containers that a backup pauses while it copies their database's files, because it can't dump them.

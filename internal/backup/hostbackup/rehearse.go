@@ -124,7 +124,7 @@ func planRehearsal(r model.Request, c model.Cluster, rs model.Results) (model.Pl
 	}
 
 	load := []model.Step{t.rehearse(t.part, t.file, t.accounts)}
-	p.Steps = slices.Concat(t.before, t.lane(load, t.part), t.after)
+	p.Steps = slices.Concat(t.before, t.lane(t.prepare(), load, t.part), t.after)
 	requireZstd(&p, c, rs)
 	return p, nil
 }
@@ -198,7 +198,7 @@ func planRehearsalOfAll(r model.Request, c model.Cluster, rs model.Results) (mod
 		}
 
 		if len(steps) > 0 {
-			p.Steps = append(p.Steps, h.lane(steps, parts...)...)
+			p.Steps = append(p.Steps, h.lane(h.prepare(), steps, parts...)...)
 		}
 	}
 

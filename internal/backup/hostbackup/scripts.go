@@ -126,14 +126,16 @@ func isSweep(res model.Result) bool {
 	return strings.HasPrefix(res.Key, stepSweep.Key) || strings.HasPrefix(res.Key, keyRelease)
 }
 
-// prepare returns the step that prepares the backup directory.
-func (hr hostRun) prepare() model.Step { return hr.step(stepPrepare, prepareScript, source.Part{}) }
+// prepare returns the step that prepares the backup directory. It leaves some marks on the host for the later steps of a backup.
+func (hr hostRun) prepare(marks ...string) model.Step {
+	return hr.step(stepPrepare, prepareScript, source.Part{}, marks...)
+}
 
 // lane returns all steps of one host in a backup or a test restore: the preparation, the work, and the clean-up. Several hosts run
 // their steps in parallel, and no failure stops a later step. parts contains the databases and files that the work is about.
-func (hr hostRun) lane(work []model.Step, parts ...source.Part) []model.Step {
+func (hr hostRun) lane(prepare model.Step, work []model.Step, parts ...source.Part) []model.Step {
 	sweep := hr.step(stepSweep, sweepScript, source.Part{}).AsCleanup()
-	steps := slices.Concat([]model.Step{hr.prepare()}, work, hr.releases(parts...), []model.Step{sweep})
+	steps := slices.Concat([]model.Step{prepare}, work, hr.releases(parts...), []model.Step{sweep})
 	for i := range steps {
 		steps[i].Parallel = true
 		steps[i].Tolerate = true

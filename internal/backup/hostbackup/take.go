@@ -271,7 +271,7 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	}
 
 	if len(steps) > 0 {
-		p.Steps = append(p.Steps, l.lane(steps, parts...)...)
+		p.Steps = append(p.Steps, l.lane(l.prepare(l.sharedMarks(c)...), steps, parts...)...)
 	}
 
 	p.Series = append(p.Series, l.series...)

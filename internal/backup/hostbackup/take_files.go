@@ -61,7 +61,7 @@ func (l *listing) planFiles(work *model.SeriesWork, c model.Cluster) (args []str
 		args = append(args, "--place="+place.Path)
 	}
 
-	args = slices.Concat(args, mountOptions(work.Earlier), l.savedElsewhereOptions(*part), l.facts.startOptions(*part))
+	args = slices.Concat(args, mountOptions(work.Earlier), l.facts.startOptions(*part))
 	for _, configured := range part.Paths {
 		if slices.Contains(coverage.Roots, configured) { // Each child of a root such as /var/www is then measured by itself.
 			args = append(args, "--divide="+configured)
@@ -137,34 +137,36 @@ func mountOptions(earlier *source.Earlier) (options []string) {
 	return prose.Unique(options)
 }
 
-// savedElsewhereOptions returns the options that tell one archive's script which paths the host's other backups save, including the data
-// directories of dumped servers. A link from the archive's files to one of those loses no data.
-func (l *listing) savedElsewhereOptions(part source.Part) (options []string) {
+// sharedMarks returns what each archive's script has to know about the whole host: which containers it may pause, and which paths
+// the host's backups save, including the data directories of dumped servers. A link to one of those paths loses no data.
+// The host gets these marks once. In each step, they would make the plan grow with the square of the number of archives.
+func (l *listing) sharedMarks(c model.Cluster) []string {
+	marks := append(l.pauseMarks(c), "saved="+l.dir)
 	for _, claimed := range l.claims {
 		if claimed.owner.Kind.HasServers() {
-			options = append(options, "--dumped="+claimed.path)
+			marks = append(marks, "dumped="+claimed.path)
 		}
 	}
 
-	for _, other := range l.series {
-		for _, covered := range other.Part.Paths {
-			if !slices.Contains(part.Paths, covered) {
-				options = append(options, "--also="+covered)
+	secrets := c.Secrets.On(l.isOwn)
+	for _, work := range l.series {
+		for _, configured := range work.Part.Paths {
+			if !secrets.Has(configured) {
+				marks = append(marks, "saved="+configured)
 			}
 		}
 	}
-	return options
+	return marks
 }
 
 // watchedPlaces returns the folders, files and volumes of the last verified backup that a new archive (part) should contain too, so that
 // their loss is noticed. It returns nil if there are none. The part's layout must already contain its exclusions. apart contains the paths
 // that the new archive leaves to separate backups.
 func (l *listing) watchedPlaces(part source.Part, apart []claim) *source.Earlier {
-	i := slices.IndexFunc(l.verified, func(a backups.Archive) bool { return a.File == part.Name() })
-	if i < 0 {
+	last, exists := l.lastVerified(part)
+	if !exists {
 		return nil
 	}
-	last := l.verified[i]
 
 	var places []source.Subtree
 	for _, place := range last.Source.Layout.Places {

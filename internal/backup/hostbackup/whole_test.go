@@ -24,6 +24,7 @@ func TestWhichContainersArePaused(t *testing.T) {
 		"process=postgres /shop-db-1 /data", "process=postgres /locked-db-1 /data", "process=mongod host /"))
 	refused := server{Kind: source.PostgreSQL, Server: source.ServerIn("locked-db-1"), blocker: blocker{why: "refused"}}
 	archive := source.Part{Kind: source.Paths, Paths: []string{"/srv"}}
+	const both = "pause=chat-db-1 pause=locked-db-1 "
 
 	for name, c := range map[string]struct {
 		limit   time.Duration
@@ -31,18 +32,19 @@ func TestWhichContainersArePaused(t *testing.T) {
 		overrun time.Duration
 		want    string
 	}{
-		"by default":              {15 * time.Second, nil, 0, "--max-pause=15 --pause=chat-db-1 --pause=locked-db-1"},
+		"by default":              {15 * time.Second, nil, 0, both + "max-pause=15"},
 		"switched off":            {0, nil, 0, ""},
 		"ignored by product":      {time.Second, []string{"mongodb", "postgresql"}, 0, ""},
-		"ignored by stack":        {time.Second, []string{"stack chat"}, 0, "--max-pause=1 --pause=locked-db-1"},
+		"ignored by stack":        {time.Second, []string{"stack chat"}, 0, "pause=locked-db-1 max-pause=1"},
 		"ignored by path":         {time.Second, []string{"/srv", "web1:locked*"}, 0, ""},
-		"ignored on another host": {time.Second, []string{"web2:mongodb", "*"}, 0, "--max-pause=1 --pause=chat-db-1 --pause=locked-db-1"},
-		"too long last time":      {15 * time.Second, nil, 16 * time.Second, "--max-pause=15 --time=chat-db-1 --pause=locked-db-1"},
-		"the limit was raised":    {16 * time.Second, nil, 16 * time.Second, "--max-pause=16 --pause=chat-db-1 --pause=locked-db-1"},
+		"ignored on another host": {time.Second, []string{"web2:mongodb", "*"}, 0, both + "max-pause=1"},
+		"too long last time":      {15 * time.Second, nil, 16 * time.Second, both + "max-pause=15 --time=chat-db-1"},
+		"the limit was raised":    {16 * time.Second, nil, 16 * time.Second, both + "max-pause=16"},
 	} {
 		l := listing{hostRun: hostRun{host: "web1"}, facts: facts, servers: []server{refused},
 			verified: []backups.Archive{{File: archive.Name(), Overruns: map[string]time.Duration{"chat-db-1": c.overrun}}}}
-		if got := strings.Join(l.pauseOptions(archive, model.Cluster{MaxPause: c.limit, Ignore: c.ignore}), " "); got != c.want {
+		cluster := model.Cluster{MaxPause: c.limit, Ignore: c.ignore}
+		if got := strings.Join(append(l.pauseMarks(cluster), l.pauseOptions(archive, cluster)...), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -1,20 +1,34 @@
-# Reads "DEPTH TYPE SIZE UID PATH" for all that tar will read, in the order of find. The arguments are the paths of all sources, the
-# lines place=PATH and divide=PATH, and the kind of the source.
+# Reads the marks of measure.sh, and then "DEPTH TYPE SIZE UID PATH" for all that tar will read, in the order of find. A NUL follows the
+# marks, and each of those entries. The argument is the kind of the source.
 #
 # It prints "place=PATH TYPE FILES BYTES MOUNT INODE" for each place, without the places below it. A place is a listed path, a marked one,
 # a mount point, or a child of a divided path. "others=PATH COUNT" counts the children of such a path that are no places, and
 # "parent=PATH UID:GID MODE USER:GROUP" describes each folder above a place. "unmounted=PATH" answers a line mount=PATH.
-# "user=UID NAME" names each owner of a file.
+# "user=UID NAME" names each owner of a file. "filled=PATH" names each listed path that has more than directories.
+# "server=KIND PID DIRECTORY" names each running database server that has files here. That goes by the files of the data, because a pattern
+# such as *.pid may exclude the lock file.
 #
 # It notes the links that lead out of all sources, apart from those into the system's own directories, and the places that a restore
 # has left unfinished. It prints "sqlite=UID GID PATH" for each SQLite database. Such a file has whole pages, so few files are opened.
 use Cwd;
 use Fcntl;
-my $covered = join "|", map { quotemeta } split /\n/, shift;
-my %is_marked = map { $_ => 1 } split /\n/, shift;
 my $kind = shift;
+$/ = "\0";
+chomp(my $marks = <STDIN>);
+my %is_marked = map { $_ => 1 } split /\n/, $marks;
+
+# marked_targets returns what the paths in the marks with some keys lead to.
+sub marked_targets { my $keys = shift; grep { defined and -e } map { Cwd::abs_path($_) } $marks =~ /^(?:$keys)=(.*)/mg }
+
+my %is_divided = map { $_ => 1 } marked_targets("divide");
 my $system = qr{/usr(?!/local/)|/(lib|lib32|lib64|bin|sbin|boot|snap|run|proc|sys|dev|tmp|var/(log|cache|tmp|lib/sgml-base))};
-my $known = qr{^($covered|$system)(/|$)};
+
+# is_known reports whether a link to a path loses nothing. Most archives have no link, and never look at the paths of the other sources.
+my $known;
+sub is_known {
+  $known //= do { my $any = join "|", $system, map quotemeta, marked_targets("saved|dumped"); qr{^($any)(/|$)} };
+  $_[0] =~ $known;
+}
 
 # A root whose children are too many for a record stays one place.
 sub can_divide {
@@ -24,15 +38,14 @@ sub can_divide {
   return;
 }
 
-my (@places, @open, $is_root, $divides, %is_owner);
-$/ = "\0";
+my (@places, @open, $is_root, $divides, %is_owner, %is_filled, %has_database);
 while (<STDIN>) {
   chomp;
   my ($depth, $type, $size, $owner, $path) = split / /, $_, 5;
   $is_owner{$owner} = 1;
   pop @open while @open and $open[-1]{depth} >= $depth;
   if ($depth == 0) {
-    $is_root = $is_marked{"divide=$path"};
+    $is_root = $is_divided{$path};
     $divides = $is_root && can_divide($path);
   }
 
@@ -47,6 +60,9 @@ while (<STDIN>) {
     $open[0]{others}++;
   }
 
+  $is_filled{$open[0]{path}} = 1 if $type ne "d";
+  $has_database{$path =~ s{/[^/]*\z}{}r} = 1 if $path =~ m{(?:/PG_VERSION|/ibdata1|\.ibd|\.M[AY]D|\.wt)\z};
+
   next if $type ne "f" and $type ne "l";
   unless (is_welcome($path, $size)) { $open[-1]{files}++; $open[-1]{bytes} += $size }
   next unless $type eq "l" or $size and $size % 512 == 0;
@@ -57,7 +73,7 @@ while (<STDIN>) {
     my $target = readlink($path) =~ m{^/|\.\.} && Cwd::abs_path($path);
     # In a stack, an absolute link leads to a path inside its container.
     next if $kind eq "compose" and readlink($path) =~ m{^/} and $open[-1]{depth} + ($open[-1]{path} =~ m{/_data\z}) > 0;
-    print STDERR "note=link $shown -> ", $target =~ tr/\x00-\x1f/?/r, "\n" if $target and $target !~ $known and -e $target;
+    print STDERR "note=link $shown -> ", $target =~ tr/\x00-\x1f/?/r, "\n" if $target and !is_known($target) and -e $target;
   } elsif (sysopen my $file, $path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW) {
     next unless sysread($file, my $head, 16) == 16;
     next unless $head eq "SQLite format 3\0";
@@ -89,3 +105,5 @@ for my $uid (sort { $a <=> $b } keys %is_owner) {
 }
 
 print "unmounted=", encoded($_), "\n" for grep { !$filesystem{$_} } map /^mount=(.*)/, keys %is_marked;
+print "filled=$_\n" for keys %is_filled;
+print "server=$_\n" for servers_of(sort keys %has_database);

@@ -39,7 +39,19 @@ my $format = '{{index .Config.Labels "com.docker.compose.service"}} image={{urlq
   '{{range .Mounts}}{{.Type}}={{urlquery (or .Name .Source)}} {{end}}' .
   '{{range .HostConfig.PortBindings}}{{range .}}ports={{.HostPort}} {{end}}{{end}}';
 my @containers = map [split], split /\n/, output_of("docker", "container", "inspect", "--format", $format, @{$given{container}}) // exit 1;
-my @compose = (defined output_of("docker", "compose", "version") ? ("docker", "compose") : "docker-compose", @{$given{option}});
+
+# compose runs the host's Compose on the stack. Starting Compose is much of a small stack's backup, so only a failed first call leads to
+# the question whether the host has the plugin at all.
+my @program;
+sub compose {
+  my @words = (@{$given{option}}, @_);
+  return output_of(@program, @words) if @program;
+
+  my $text = output_of("docker", "compose", @words);
+  my $has_plugin = defined($text // output_of("docker", "compose", "version"));
+  @program = $has_plugin ? ("docker", "compose") : "docker-compose";
+  return $has_plugin ? $text : output_of(@program, @words);
+}
 
 # is_missing reports whether the config lacks one fact of a container.
 sub is_missing {
@@ -73,8 +85,8 @@ sub differences_from {
 sub config_with {
   my ($user, $home, $directory) = @_;
   local %ENV = (%ENV, $user ? (USER => $user, HOME => $home) : (), $directory ? (PWD => $directory) : ());
-  my $profiles = output_of(@compose, "config", "--profiles") // "";
-  output_of(@compose, map(("--profile", $_), split " ", $profiles), "config");
+  my $profiles = compose("config", "--profiles") // "";
+  compose(map(("--profile", $_), split " ", $profiles), "config");
 }
 
 # The likely users own the stack's files, or have its folder or one of its mounts in their home.
