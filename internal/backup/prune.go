@@ -18,6 +18,9 @@ import (
 // maxPruned limits the archives that one run removes. The next run continues.
 const maxPruned = 50
 
+// maxPrunedInStep limits the archives that one step removes, so that its command line has room for them and for those that it checks.
+const maxPrunedInStep = 100
+
 // maxOffloadSteps limits the steps for backup.keep_on_host, so that the run's record fits into the store.
 const maxOffloadSteps = 1000
 
@@ -176,13 +179,14 @@ func keptGoodArchives(present []backups.Archive, decisions map[string]archives.P
 // removalSteps returns the steps that remove the expired archives, followed by those for the offloaded ones, which stay only as copies.
 // Before a step removes anything, it checks that the newest of the kept archives are unchanged.
 func removalSteps(c model.Cluster, expired, offloaded, kept []backups.Archive) (steps []model.Step) {
-	for _, batch := range archives.Batches(stepPrune, expired) {
-		steps = append(steps, pruneStep(c, batch, kept))
+	keptByNode, keptBySeries := map[string][]backups.Archive{}, map[string][]backups.Archive{}
+	for _, archive := range kept {
+		keptByNode[archive.Node] = append(keptByNode[archive.Node], archive)
+		keptBySeries[archive.Series()] = append(keptBySeries[archive.Series()], archive)
 	}
 
-	keptBySeries := map[string][]backups.Archive{}
-	for _, archive := range kept {
-		keptBySeries[archive.Series()] = append(keptBySeries[archive.Series()], archive)
+	for _, batch := range archives.BatchesOf(maxPrunedInStep, stepPrune, expired) {
+		steps = append(steps, pruneStep(c, batch, keptByNode[batch.Node]))
 	}
 	for _, archive := range offloaded {
 		steps = append(steps, offloadSteps(c, archive, keptBySeries[archive.Series()])...)
@@ -216,28 +220,41 @@ func silentNodes(records []backups.Archive, states map[string]string) []string {
 	return prose.Unique(nodes)
 }
 
-// newestKept returns the two newest kept archives of each series on a node, such as the dumps of one database. It sorts kept in place.
-// The prune script reads those archives, and removes nothing from the node if one of them changed. A single archive is not enough:
+// newestKept returns the two newest kept archives of each series on a batch's node, such as the dumps of one database. It sorts kept in
+// place. The prune script reads those archives, and removes nothing of the batch if one of them changed. A single archive is not enough:
 // the newest may be only minutes old, so damage that recurs daily would go unnoticed.
-func newestKept(kept []backups.Archive, node string) (newest []backups.Archive) {
+// If the node has too many series for one command, the batch's own series come first.
+func newestKept(kept []backups.Archive, batch archives.Batch) []backups.Archive {
 	const perSeries = 2
+	isInBatch := map[string]bool{}
+	for _, archive := range batch.Archives {
+		isInBatch[archive.Series()] = true
+	}
+
+	var own, others []backups.Archive
 	counts := map[string]int{}
 	slices.SortFunc(kept, backups.Older)
 	for _, archive := range slices.Backward(kept) {
-		if archive.Node != node || archive.NamedByPerson() {
+		series := archive.Series()
+		if archive.Node != batch.Node || archive.NamedByPerson() || counts[series] == perSeries {
 			continue
 		}
-		if counts[archive.Series()] < perSeries {
-			counts[archive.Series()]++
-			newest = append(newest, archive)
+
+		counts[series]++
+		if isInBatch[series] {
+			own = append(own, archive)
+		} else {
+			others = append(others, archive)
 		}
 	}
-	return newest
+
+	newest := append(own, others...)
+	return newest[:min(len(newest), perSeries*maxPrunedInStep)]
 }
 
 // pruneStep returns the step that removes a batch of archives, provided that the newest of the kept archives are unchanged.
 func pruneStep(c model.Cluster, batch archives.Batch, kept []backups.Archive) model.Step {
-	mustBeUnchanged := newestKept(kept, batch.Node)
+	mustBeUnchanged := newestKept(kept, batch)
 	args := []string{c.BackupDir, strconv.Itoa(len(mustBeUnchanged))}
 	for _, archive := range slices.Concat(mustBeUnchanged, batch.Archives) {
 		args = append(args, archive.Path, strconv.FormatInt(archive.Size, 10), archive.SHA256)

@@ -168,7 +168,7 @@ func removalsOf(p model.Plan, files []backups.Archive, rs model.Results) (batche
 		}
 	}
 
-	return append(archives.Batches(stepPrune, expired), offloads...), skipped
+	return append(archives.BatchesOf(maxPrunedInStep, stepPrune, expired), offloads...), skipped
 }
 
 // copyReadings returns the updates to the backup records after a prune read the copies of some files: each is sound, altered or damaged.

@@ -116,15 +116,19 @@ func adoptedBackupsOf(req model.Request, c model.Cluster, plan model.Plan) []bac
 	// With --missing, an older backup may have taken the place of a snapshot that restic has forgotten.
 	// Series has an entry for each thing that is backed up, such as a database on a host.
 	for _, work := range plan.Series {
+		// An entry with a Blocker got no step in the plan.
+		isLoaded := work.Blocker == "" && req.Has(archives.FlagMissing)
+		if !isLoaded {
+			continue
+		}
+
 		archive, err := archives.Recorded(c, work.Backup)
 		if err != nil || archive.AdoptedFrom == "" {
 			continue
 		}
 
-		// An entry with a Blocker got no step in the plan.
-		isLoaded := work.Blocker == "" && req.Has(archives.FlagMissing)
 		isListed := slices.ContainsFunc(adopted, func(listed backups.Archive) bool { return listed.Run == archive.Run })
-		if isLoaded && !isListed {
+		if !isListed {
 			adopted = append(adopted, archive)
 		}
 	}

@@ -30,32 +30,32 @@ const maxBatchSize = 200
 // Batches groups archives by node, into batches of at most maxBatchSize. A node's first batch gets the given ID, and its further batches
 // get numbered IDs. The same archives always give the same batches, because a verdict finds the results by those IDs.
 func Batches(id model.StepID, records []backups.Archive) []Batch {
+	return BatchesOf(maxBatchSize, id, records)
+}
+
+// BatchesOf is Batches with another size, for a command that needs more room for each archive.
+func BatchesOf(size int, id model.StepID, records []backups.Archive) []Batch {
 	var batches []Batch
+	// For each node, these contain the number of its archives so far, and the index of its last batch.
+	counts, last := map[string]int{}, map[string]int{}
 	for _, archive := range records {
+		node := archive.Node
 		// Early versions didn't record the node, so no node can be asked about such an archive.
-		if archive.Node == "" {
+		if node == "" {
 			continue
 		}
 
-		count := 0 // The node has this many batches so far.
-		last := -1 // This is the index of the node's last batch.
-		for i, batch := range batches {
-			if batch.Node == archive.Node {
-				last = i
-				count++
-			}
-		}
-
-		if last < 0 || len(batches[last].Archives) == maxBatchSize {
+		if counts[node]%size == 0 {
 			batchID := id
-			if count > 0 {
-				batchID = id.For(strconv.Itoa(count+1), fmt.Sprintf(", part %d", count+1))
+			if number := counts[node]/size + 1; number > 1 {
+				batchID = id.For(strconv.Itoa(number), fmt.Sprintf(", part %d", number))
 			}
-			last = len(batches)
-			batches = append(batches, Batch{Node: archive.Node, ID: batchID})
+			last[node] = len(batches)
+			batches = append(batches, Batch{Node: node, ID: batchID})
 		}
 
-		batches[last].Archives = append(batches[last].Archives, archive)
+		counts[node]++
+		batches[last[node]].Archives = append(batches[last[node]].Archives, archive)
 	}
 
 	return batches

@@ -32,13 +32,17 @@ func HasLeft(c model.Cluster, a backups.Archive) bool {
 }
 
 // FilesOf returns the produced files of a run that still exist, the newest first. Exports don't count.
-func FilesOf(c model.Cluster, run string) (files []backups.Archive) {
-	for _, archive := range Listed(c) {
+func FilesOf(c model.Cluster, run string) []backups.Archive {
+	var files []backups.Archive
+	for _, archive := range c.History.Archives {
 		if archive.File != "" && archive.Of == run {
 			files = append(files, archive)
 		}
 	}
-	return files
+
+	// Only these files are sorted, because a plan may get here once for each of its series.
+	c.History.Archives = files
+	return Listed(c)
 }
 
 // LastRound returns the records of each host's most recent backup run, failed ones included, the oldest first. It covers only the
