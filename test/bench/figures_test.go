@@ -50,6 +50,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},
 		{"undo", keepAndUndo, false}, {"repair", automaticRepair, false}, {"weeks", idleWeeks, false},
 		{"problems", listOfManyProblems, false}, {"commands", commandsOnAFleet, false},
+		{"stacks", backupOfManyStacks, false}, {"sources", backupOfManySources, false}, {"patterns", snapshotWithPatterns, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {

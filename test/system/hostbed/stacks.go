@@ -14,11 +14,17 @@ const StackSecret = "env7Kq"
 // AddCompose gives a node of NewContainers a version of Docker Compose from conda-forge, and the images that StartStacks needs.
 func (n *Node) AddCompose(version string) {
 	n.bed.t.Helper()
-	n.AddPrograms("compose"+version, "docker-compose="+version)
-	n.Run(`mkdir -p /usr/libexec/docker/cli-plugins; ln -s "/opt/compose$1/bin/docker-compose" /usr/libexec/docker/cli-plugins/`, version)
+	n.AddComposeProgram(version)
 	n.BuildImage("postgres:15")
 	n.BuildImage("mariadb:10.11")
 	n.AddApplication()
+}
+
+// AddComposeProgram is AddCompose without the images.
+func (n *Node) AddComposeProgram(version string) {
+	n.bed.t.Helper()
+	n.AddPrograms("compose"+version, "docker-compose="+version)
+	n.Run(`mkdir -p /usr/libexec/docker/cli-plugins; ln -s "/opt/compose$1/bin/docker-compose" /usr/libexec/docker/cli-plugins/`, version)
 }
 
 // AddApplication gives a node of NewContainers the image app, whose containers only sleep.
