@@ -57,7 +57,9 @@ func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, v
 		meant = e.rights.Near(visible, ask.Origin.Channel)
 	}
 
+	around.Now = time.Now().UTC()
 	for _, cluster := range meant {
+		around.Now = cluster.Now()
 		around.Hosts = append(around.Hosts, cluster.HostNames()...)
 	}
 

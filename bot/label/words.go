@@ -61,6 +61,7 @@ var wordings = map[string]wording{
 	"backups":          {words: "backups of WHERE"},
 	"backups take":     {words: "back up WHERE"},
 	"backups restore":  {words: "restore"},
+	"backups find":     {words: "find a file", withArgs: "find ARGS"},
 	"backups verify":   {words: "verify backup"},
 	"backups rehearse": {words: "rehearse"},
 	"backups fetch":    {words: "copy backup"},

@@ -120,7 +120,7 @@ func modeHasFlag(mode, flagName string, req model.Request) bool {
 		if flagName == archives.FlagBeside {
 			return false
 		}
-		if flagName == archives.FlagFile || flagName == model.FlagNode {
+		if flagName == archives.FlagFile || flagName == model.FlagNode || flagName == model.FlagBefore {
 			return true
 		}
 	}

@@ -2,6 +2,8 @@ package view
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"alsbot/bot/phrase"
 	"alsbot/internal/model"
@@ -17,11 +19,16 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	icon := cmp.Or(runview.HeadlineIcon(screen), shown.Icon)
 	first, rest := phrase.FirstSentence(screen[0].Text)
 	card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
-	notes := addScreenRows(card, screen[1:])
+	notes := addScreenRows(card, withoutCommands(screen[1:], r.Offers()))
 
 	const onlyStops = false
 	addFindings(card, r, onlyStops)
 	addNext(card, r, shown.Next)
+	for _, row := range screen { // Where Slack refuses buttons, people need the commands that the rows have left out.
+		if slices.Contains(r.Offers(), string(row.Do)) {
+			card.noButtonsHint += " " + card.Cleaner.Line(row.Do.String())
+		}
+	}
 	addEndButtons(card, r)
 
 	addRequester(card, r, nil)
@@ -30,6 +37,17 @@ func screenMessage(card *card, r runs.Run, screen []model.Line) Message {
 	addPlace(card, r)
 	card.context(append(notes, "run "+r.ID)...)
 	return card.finish(fallbackText(r))
+}
+
+// withoutCommands returns the rows of a screen without some of their commands, which have buttons.
+func withoutCommands(rows []model.Line, buttoned []string) []model.Line {
+	rows = slices.Clone(rows)
+	for i, row := range rows {
+		if slices.Contains(buttoned, string(row.Do)) {
+			rows[i].Do = ""
+		}
+	}
+	return rows
 }
 
 // addScreenRows adds the rows of a result, such as the hosts in `status`, as far as they fit. Lines that are marked Small belong in the
@@ -52,7 +70,7 @@ func addScreenRows(card *card, screen []model.Line) (notes []string) {
 // The rows that don't fit into the message are counted.
 func screenLines(card *card, rows []model.Line) (lines [][]span) {
 	for i, row := range rows {
-		if card.remaining < len(row.Head)+len(row.Text)+omissionLength {
+		if card.remaining < len(row.Head)+len(row.Text)+len(row.Do)+omissionLength {
 			card.truncated = true
 			return append(lines, []span{card.text("… and " + prose.Count(len(rows)-i, "more row"))})
 		}
@@ -66,6 +84,9 @@ func screenLines(card *card, rows []model.Line) (lines [][]span) {
 		}
 		line = append(line, card.text(row.Text))
 		lines = append(lines, line)
+		if row.Do != "" {
+			lines = append(lines, []span{card.code(strings.TrimSpace(card.Slash + " " + string(row.Do)))})
+		}
 	}
 
 	return lines

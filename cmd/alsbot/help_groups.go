@@ -8,7 +8,7 @@ import (
 
 // helpGroups lists the subcommands in the order of `alsbot --help`.
 var helpGroups = []struct{ title, names string }{
-	{"Every day:", "status patch undo backup restore backups problems mute logs restart"},
+	{"Every day:", "status patch undo backup restore backups find problems mute logs restart"},
 	{"What has happened:", "daily runs output changes audit"},
 	{"Set up:", "setup check reload trust init manifest procedures demo completion"},
 	{"Run the service:", "serve doctor snapshot recover reconcile replicas store"},

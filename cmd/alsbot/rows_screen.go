@@ -11,7 +11,8 @@ import (
 var marksOfIcons = map[string]mark{model.IconGood: markGood, model.IconWarn: markWarning, model.IconBad: markBad}
 
 // showScreen prints a screen, which is a summary as `status` shows it, on a terminal, with its times in a zone. The first line is the
-// headline. A line with a head, which is a label for the left column, becomes an aligned row. Any other line is a note.
+// headline. A line with a head, which is a label for the left column, becomes an aligned row. A line with a command is indented,
+// and has the command below it. Any other line is a note.
 func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 	s := screenOf(out)
 	a.showText(out, prose.InZone(lines[0].Text, zone))
@@ -27,6 +28,9 @@ func showScreen(out io.Writer, a advisor, lines []model.Line, zone string) {
 		switch {
 		case line.Small:
 			printLine(out, s.styled(faint, wrap(prose.Sentence(text), s.columns, 0)))
+		case line.Do != "":
+			printLine(out, wrap(rowIndent+text, s.columns, len(rowIndent)))
+			printLine(out, rowIndent+rowIndent+a.toPaste(s, string(line.Do)))
 		case line.Head == "":
 			show(out, text)
 		default:

@@ -31,6 +31,7 @@ var everydayCommands = []struct{ use, short, example string }{
 	{"restore", "get a file, a database or an ALS cluster back from a backup",
 		"  alsbot restore latest --file /srv/shop/index.html\n  alsbot restore latest --of shop --beside"},
 	{"backups", "list the backups", "  alsbot backups"},
+	{"find", "find a file in the backups, and its older versions", "  alsbot find invoice\n  alsbot find 2026 .pdf --node web1"},
 	{"logs", "show the log of a service or a role", "  alsbot logs nginx --node web1"},
 	{"restart", "restart a service or a role", "  alsbot restart nginx --node web1"},
 	{"undo", "show the command that takes the last update or restore back", "  alsbot undo"},
@@ -312,6 +313,7 @@ func restoreModes(cfg *config.Config, typed string) string {
 	var modes []string
 	add := func(purpose, command string) { modes = append(modes, purpose+", run `alsbot "+command+suffix+"`") }
 	if slices.ContainsFunc(clusters, config.Cluster.IsHosts) {
+		add("To find a file and its versions", "backups find NAME")
 		add("For one file or folder", "restore latest --file PATH")
 		add("To load a database beside the live one", "restore latest --of NAME --beside")
 		add("To replace a database", "restore latest --of NAME")

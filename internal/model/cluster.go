@@ -139,10 +139,10 @@ type Cluster struct {
 const timeLayout = "2006-01-02 15:04 MST"
 
 // FormatTime formats a time for people, in the cluster's time zone.
-func (c Cluster) FormatTime(t time.Time) string { return t.In(c.location()).Format(timeLayout) }
+func (c Cluster) FormatTime(t time.Time) string { return t.In(c.Location()).Format(timeLayout) }
 
-// location returns the cluster's time zone, or UTC if this host doesn't know that zone.
-func (c Cluster) location() *time.Location {
+// Location returns the cluster's time zone, or UTC if this host doesn't know that zone.
+func (c Cluster) Location() *time.Location {
 	zone, err := time.LoadLocation(c.Zone)
 	if err != nil { // The record may come from a host that knew more zones.
 		return time.UTC
@@ -329,7 +329,7 @@ func IsALSVersion(version string) bool { return strings.HasPrefix(version+".", "
 
 // TitleTime returns a start time for a title, in the cluster's zone: "Sat 2 Jan 02:00 CET".
 func (c Cluster) TitleTime(t time.Time) string {
-	return t.In(c.location()).Format("Mon 2 Jan 15:04 MST")
+	return t.In(c.Location()).Format("Mon 2 Jan 15:04 MST")
 }
 
 // Agent is the monitoring agent that the config describes.

@@ -20,6 +20,8 @@ type Data struct {
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive
 	// OpenItems contains what the machines still need, the most urgent first. `status` and `nodes` set it.
 	OpenItems []machine.ShownItem `json:"open_items,omitempty"`
+	// Search is the answer to `backups find`.
+	Search *FileSearch `json:"search,omitempty"`
 	// Night contains the facts of a daily report.
 	Night  json.RawMessage `json:"night,omitempty"`
 	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen

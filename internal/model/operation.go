@@ -204,6 +204,9 @@ type Operation struct {
 	Private bool
 	// Confidential is true for a read whose answer may contain secrets that can't be masked. It needs an operator or an approver.
 	Confidential bool
+	// ListsFiles is true for a Confidential read whose answer contains the names of files in backups. Like a restore, it needs an
+	// operator. Only its requester sees the answer, so it can't be scheduled.
+	ListsFiles bool
 	// Leaves reports whether the checks of a request connect to a machine outside the cluster, which the request names; nil stands
 	// for no. Such a request needs an operator even if it only runs the checks.
 	Leaves func(Request) bool

@@ -97,6 +97,15 @@ const Latest = "latest"
 // FlagFrom names the cluster whose backup Latest stands for, if that isn't the request's own cluster.
 const FlagFrom = "from"
 
+// FlagBefore limits Latest to the backups that began before a time.
+const FlagBefore = "before"
+
+// ChoosesBackup reports whether a request leaves the choice of its backup to alsbot: with `latest`, or as a restore with --before.
+func (op Operation) ChoosesBackup(r Request) bool {
+	restoresBefore := op.Purpose == RestoresBackup && r.Has(FlagBefore)
+	return restoresBefore || op.NamesLatest(r)
+}
+
 // NamesLatest reports whether a request names its backup as `latest`.
 func (op Operation) NamesLatest(r Request) bool { return op.LatestArg(r) >= 0 }
 

@@ -43,6 +43,8 @@ type Verdict struct {
 	Lasting string `json:"lasting,omitempty"`
 	// Idle is true for a successful run that found nothing to change.
 	Idle bool `json:"idle,omitempty"`
+	// Mistyped is true for a failed run that only searched, and found that the request names nothing that exists. See Run.Mistyped.
+	Mistyped bool `json:"mistyped,omitempty"`
 	// ShouldNotify is true if a reading of a backup found another state than is on record. The cluster's channel is then notified,
 	// and only once.
 	ShouldNotify bool   `json:"news,omitempty"`
@@ -137,7 +139,7 @@ type Line struct {
 	Wrong bool      `json:"wrong,omitempty"`
 	// Urgent is true if what is wrong needs somebody now, such as a role that is down.
 	Urgent bool `json:"urgent,omitempty"`
-	// Opens is true for the first line of a paragraph. Do is the command that the paragraph offers, if any.
+	// Opens is true for the first line of a paragraph. Do is the command that the paragraph or the row of a Screen offers, if any.
 	Opens bool  `json:"opens,omitempty"`
 	Do    Typed `json:"do,omitempty"`
 	// Icon stands before the text, and Head is the beginning of the text that is shown in bold.

@@ -202,7 +202,7 @@ func notifyOfRecovery(tx store.Tx, cfg *config.Config, r *runs.Run, schedule str
 // isAnswered reports whether a run's end matters only to the person who typed it, and who got the answer: it was a read, or it never began.
 func isAnswered(r *runs.Run) bool {
 	isByPerson := r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal
-	changedNothing := r.Effect == model.Read || r.Request.Dry || r.Started.IsZero()
+	changedNothing := r.Effect == model.Read || r.Request.Dry || r.Started.IsZero() || r.Mistyped()
 	return isByPerson && changedNothing
 }
 

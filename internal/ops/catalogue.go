@@ -43,6 +43,7 @@ var Operations = model.Catalogue{
 	hostbackup.Take,
 	hostbackup.Restore,
 	backup.List,
+	hostbackup.Find,
 	backup.Verify,
 	backup.Fetch,
 	alsrestore.Put,

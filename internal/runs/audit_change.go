@@ -37,6 +37,10 @@ func auditDetails(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
 // changeAtEnd returns what the audit log records when a change ends: the summary of a success, and the side effects and
 // unplanned patches that the verdict found. r must have a verdict.
 func changeAtEnd(r Run) *auditlog.Change {
+	if r.Mistyped() { // The run turned out only to read.
+		return &auditlog.Change{Effect: string(model.Read)}
+	}
+
 	change := &auditlog.Change{}
 	if r.State == Succeeded {
 		change.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)

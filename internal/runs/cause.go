@@ -7,11 +7,18 @@ import (
 	"alsbot/internal/patch/suspect"
 )
 
-// Mistyped reports whether a person's command was refused for its wording before it began. The run is recorded as failed, but
-// nothing is wrong with the cluster.
+// Mistyped reports whether a person's command was refused for its wording before it began, or searched in vain for a name that they typed.
+// The run is recorded as failed, but nothing is wrong with the cluster.
 func (r *Run) Mistyped() bool {
-	wasRefused := r.State == Failed && r.Trouble != "" && r.Started.IsZero()
-	return wasRefused && r.By.Source != FromSchedule && r.Misworded()
+	if r.State != Failed || r.By.Source == FromSchedule {
+		return false
+	}
+	if r.Verdict != nil && r.Verdict.Mistyped {
+		return true
+	}
+
+	wasRefused := r.Trouble != "" && r.Started.IsZero()
+	return wasRefused && r.Misworded()
 }
 
 // Misworded reports whether the command has to be reworded, because the same command would be refused again.

@@ -28,15 +28,19 @@ type head struct {
 	RetryOf               string `json:"retry_of"`
 	CatchesUpIn           string `json:"makes_up_in"`
 	ForSchedule           string `json:"for_schedule"`
-	Verdict               struct{ Summary string }
+	Verdict               struct {
+		Summary  string
+		Mistyped bool
+	}
 }
 
 // Head reads only the fields of a run that lists show, which is faster than Get. It leaves out the plan, the steps and the verdict.
-// A run that failed before it began is returned in full, because Mistyped needs its plan to recognize a wrongly worded command.
+// A run that may be mistyped is returned in full, because Mistyped needs its plan and its verdict.
 // Run.Why works on the result, but may return "" if the run is so large that it is stored in parts or compressed.
 func Head(tx store.Tx, id string) (Run, bool, error) {
 	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
-	if h.State == Failed && h.Started.IsZero() {
+	failedBeforeStart := h.State == Failed && h.Started.IsZero()
+	if failedBeforeStart || h.Verdict.Mistyped {
 		return Get(tx, id)
 	}
 

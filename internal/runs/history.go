@@ -132,6 +132,7 @@ func (c *archiveCollector) add(b Backup) {
 
 	// This is true for an ALS export, made on the machine that has the cluster's name now. Other backups have a File.
 	isArchiveOfCore := SameCore(b.Core, c.core) && b.File == ""
+	b.IsOfFormerCore = b.File == "" && !isArchiveOfCore
 	b.Core = nil
 
 	// A new archive is compared only with verified archives of the same command.

@@ -222,7 +222,7 @@ func (rs *Rights) Offered(ctx context.Context, by runs.Principal, visible Cluste
 	return func(op model.Operation) bool {
 		isRead := op.Effect(model.Request{Operation: op.Name}) == model.Read
 		maySee := isApprover || !op.Confidential
-		mayRead := isRead && maySee
+		mayRead := isRead && maySee && !op.ListsFiles
 		return isOperator || mayRead
 	}
 }

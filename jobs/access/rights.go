@@ -251,15 +251,15 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op model.Ope
 	return nil
 }
 
-// roleToRequest returns the role that a request with the given effect needs. A viewer may request read-only commands and dry runs, with two
-// exceptions. One is a request whose checks already contact a machine outside the cluster, which op.Leaves reports. The other is a command
-// that sends its requester a file, which op.Private marks. Everything else needs an operator.
+// roleToRequest returns the role that a request with the given effect needs. A viewer may request read-only commands and dry runs, with
+// these exceptions: a request whose checks already contact a machine outside the cluster (Leaves), a command that sends its requester
+// a file (Private), and one that lists the files in backups (ListsFiles). Everything else needs an operator.
 func roleToRequest(op model.Operation, req model.Request, effect model.Effect) reply.Role {
 	if op.Leaves != nil && op.Leaves(req) {
 		return reply.Operator
 	}
 
-	isPlainRead := effect == model.Read && !op.Private
+	isPlainRead := effect == model.Read && !op.Private && !op.ListsFiles
 	if req.Dry || isPlainRead {
 		return reply.Viewer
 	}

@@ -205,6 +205,7 @@ func (h *Handler) authorizeOutput(ctx context.Context, by runs.Principal, r runs
 func (c call) readable(ctx context.Context, r runs.Run) runs.Run {
 	if r.Verdict != nil && c.authorizeOutput(ctx, c.By, r) != nil {
 		r.Verdict = &model.Verdict{Outcome: r.Verdict.Outcome, Summary: "Only those who may request this command can see its answer."}
+		r.Next = model.Advice{} // The offered commands may repeat a part of the answer.
 		r.Members = slices.Clone(r.Members)
 		for i := range r.Members {
 			r.Members[i].Verdict = nil

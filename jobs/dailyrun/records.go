@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/internal/backup/archives"
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/health/daily"
 	"alsbot/internal/health/problem"
@@ -261,15 +260,13 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 		return false
 	}
 
-	// Reword says that the same command would be refused again.
-	isFileSearch := r.Request.Operation == archives.RestoreSource && r.Request.Has(archives.FlagFile)
-	if isFileSearch && r.Next.Reword {
-		return true // Only the search can show that no backup contains the path.
+	if r.Mistyped() {
+		return true
 	}
 	if r.Effect != model.Read {
 		return false
 	}
-	if r.Next.Reword {
+	if r.Next.Reword { // The same command would be refused again.
 		return true
 	}
 

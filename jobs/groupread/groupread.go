@@ -67,6 +67,9 @@ func WhySingle(req model.Request, op model.Operation) string {
 	if op.Private {
 		return "sends you a file"
 	}
+	if op.ListsFiles {
+		return "reads all backups of a cluster"
+	}
 
 	namesBackup := func(param model.Param) bool { return param.Names == model.NamesBackup || param.Files != "" }
 	if slices.ContainsFunc(op.Params, namesBackup) {

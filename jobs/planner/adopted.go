@@ -44,7 +44,7 @@ func (p *Planner) WithEffectOfBackup(ctx context.Context, r runs.Run) runs.Run {
 	// Only the records are read, because a request is answered without waiting for a node.
 	c, _ := p.Config.Cluster(r.Request.Cluster)
 	cluster := model.Cluster{Name: c.Name, Kind: configured.Kind(c), Nodes: reach.Hosts(c), Asked: r.Asked, Scratch: c.Scratch,
-		Sources: configured.Sources(c)}
+		Sources: configured.Sources(c), Zone: c.Zone}
 
 	const withArchives, withEarlier = true, false
 	var err error

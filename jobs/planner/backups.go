@@ -25,7 +25,7 @@ import (
 // WithBackupID returns a run whose request has the ID of a backup in place of `latest`.
 func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error) {
 	op := p.Rules.OperationOf(r.Request)
-	if !op.NamesLatest(r.Request) || op.Definition != r.Request.Definition { // Build refuses a procedure that has changed.
+	if !op.ChoosesBackup(r.Request) || op.Definition != r.Request.Definition { // Build refuses a procedure that has changed.
 		return r, nil
 	}
 
@@ -61,7 +61,7 @@ func (p *Planner) withoutOwnHost(ctx context.Context, r runs.Run) runs.Run {
 		return r
 	}
 
-	if req, isOwn := hostbackup.WithoutOwnHost(r.Request, cluster); isOwn {
+	if req, isOwn := hostbackup.WithoutOwnHost(op, r.Request, cluster); isOwn {
 		r.Request = req
 		r.Text = req.Command()
 		r.Effect = op.Effect(req)
@@ -170,19 +170,44 @@ func (p *Planner) foreignBackupsOf(tx store.Tx, op model.Operation, req model.Re
 			continue
 		}
 
-		last, exists, err := runs.LastBackup(tx, c.Name)
+		exports, err := exportsThatLatestMayMean(tx, req, c.Name)
 		if err != nil {
 			return nil, err
 		}
 
-		// The list of the archive's contents is left out.
-		last.Members = nil
-		if exists && !slices.Contains(req.Args, last.Run) { // A backup that the request names is in the list already.
-			foreign = append(foreign, last)
+		for _, export := range exports {
+			// The list of the archive's contents is left out.
+			export.Members = nil
+			if !slices.Contains(req.Args, export.Run) { // A backup that the request names is in the list already.
+				foreign = append(foreign, export)
+			}
 		}
 	}
 
 	return foreign, nil
+}
+
+// exportsThatLatestMayMean returns the last verified backup of an ALS cluster. For a request with --before, it returns all verified
+// backups of the cluster's present core.
+func exportsThatLatestMayMean(tx store.Tx, req model.Request, cluster string) (exports []runs.Backup, err error) {
+	last, exists, err := runs.LastBackup(tx, cluster)
+	if err != nil || !exists {
+		return nil, err
+	}
+	if !req.Has(model.FlagBefore) {
+		return []runs.Backup{last}, nil
+	}
+
+	all, err := runs.Backups(tx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range all {
+		if b.Whole() && b.Good() && runs.SameCore(b.Core, last.Core) {
+			exports = append(exports, b)
+		}
+	}
+	return exports, nil
 }
 
 // addBackupsAtPath adds to a history the records of the archive that an import found at a path. sum is the SHA-256 of that archive,

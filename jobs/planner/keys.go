@@ -18,7 +18,7 @@ func (p *Planner) checkKeys(ctx context.Context, c model.Cluster, plan *model.Pl
 	}
 
 	for _, s := range plan.Steps {
-		if s.Load == nil || IsStopped(*plan) {
+		if s.Load == nil || archives.IsListing(s) || IsStopped(*plan) {
 			continue
 		}
 		if !p.lacksKey(ctx, *s.Load) {

@@ -141,6 +141,8 @@ func checkSchedulable(sched config.Schedule, req model.Request, op model.Operati
 	case op.Private && !req.Dry:
 		return fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
 			"remove the schedule and request it in Slack", sched.Command)
+	case op.ListsFiles && !req.Dry:
+		return fmt.Errorf("%q answers only its requester, so it can't be scheduled: remove the schedule", sched.Command)
 	case ops.InstallsSoftware(req) && req.Has(model.FlagLike):
 		return fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"use --tested-on, or request it once with --at", sched.Command)

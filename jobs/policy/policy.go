@@ -180,13 +180,16 @@ func sendsBackup(cfg *config.Config, operation string) bool {
 }
 
 // AnswersPrivately reports whether the result of a read-only command is shown only to the person who typed it. That is so if the config
-// makes the reads of its cluster private, or those of any cluster if the request names none.
+// makes the reads of its cluster private, or those of any cluster if the request names none. Names of files are always private.
 func (p Rules) AnswersPrivately(ask reply.Ask, req model.Request, effect model.Effect) bool {
 	// A mention is answered in its thread, which others see.
 	isInThread := ask.Origin.Thread != "" && !p.OperationOf(req).Confidential
 	isChange := effect != model.Read && !req.Dry
 	if isChange || !isPerson(ask.By) || isInThread {
 		return false
+	}
+	if p.OperationOf(req).ListsFiles {
+		return true
 	}
 
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {

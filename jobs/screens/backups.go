@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/model/coverage"
+	"alsbot/internal/model/source"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/runs"
@@ -88,6 +89,10 @@ func (w Writer) readSeries(ctx context.Context, cluster config.Cluster, r runs.R
 func showSeries(verdict *model.Verdict, r runs.Run, known report.Cluster, problems problem.List) {
 	rows := problems.Facts.Backups.Screen(known.Coverage)
 	legend := []model.Line{{Small: true, Text: series.NightsLegend}, {Small: true, Text: "For each backup and its ID, add --all"}}
+	hasFiles := slices.ContainsFunc(r.Cluster.Sources, func(s source.Source) bool { return !s.Kind.HasServers() })
+	if hasFiles {
+		legend = append(legend, model.Line{Small: true, Text: "To find a file, type backups find NAME"})
+	}
 	verdict.Screen = slices.Concat(rows, verdict.Screen, legend)
 
 	needPerson := problems.In(problem.OfBackup).Needy().Lines()

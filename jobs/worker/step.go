@@ -388,6 +388,9 @@ func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) 
 		return w.Courier.load(ctx, recorder, *s.Load)
 	case s.Save != nil:
 		return w.Courier.save(ctx, recorder, *s.Save)
+	case s.Secret != "" && recorder.onlyReads:
+		input := strings.NewReader(w.Config.Secret(s.Secret).Reveal() + "\n")
+		return w.Runner.Feed(ctx, recorder.target, s.Command(), input, recorder)
 	}
 
 	return w.Runner.Exec(ctx, recorder.target, recorder.rec.Step.Command(), recorder)

@@ -71,6 +71,13 @@ func checkFrom(r model.Request, c model.Cluster) error {
 // exactly one other cluster must have such a backup.
 func withLatestOfOtherCluster(r model.Request, c model.Cluster) (model.Request, error) {
 	from := r.Flag(model.FlagFrom)
+	if r.Has(model.FlagBefore) {
+		if earlier, found, err := archives.LastExportBefore(r, c, from); found || err != nil {
+			r.Args = []string{earlier.Run}
+			return r, err
+		}
+	}
+
 	last := map[string]backups.Archive{} // by cluster
 	for _, archive := range c.History.Archives {
 		matchesFrom := from == "" || archive.Cluster == from

@@ -101,7 +101,7 @@ func importOp(name, summary, restores, rollbackHelp string, flags []model.Flag) 
 		Asks:    "WIPE {target} and restore {backup}",
 		Params: []model.Param{{Name: "SOURCE", Kind: model.KindSource, Names: model.NamesBackup,
 			Help: "an archive on the node, the ID of a backup, `latest`, or the old core's host name"}},
-		Flags:  slices.Concat(flags, []model.Flag{importFrom}, legacyFlags, contentFlags),
+		Flags:  slices.Concat(flags, []model.Flag{importFrom, archives.BeforeFlag}, legacyFlags, contentFlags),
 		Checks: importChecks,
 		Plan:   planImport,
 		Judge:  judge.ByDesiredState(importWording),

@@ -10,8 +10,26 @@ import (
 )
 
 // WithBackupID returns the request with the ID of the backup that `latest` stands for. The caller stores that request, so
-// that a newer backup can't take the place of the one that was planned and approved. An error is a refusal.
+// that a newer backup can't take the place of the one that was planned and approved. A request that needs several backups keeps
+// `latest`, and gets its --before in full. An error is a refusal.
 func WithBackupID(op model.Operation, r model.Request, c model.Cluster) (model.Request, error) {
+	before, err := Before(r, c)
+	if err != nil {
+		return r, err
+	}
+	if before.IsZero() || !op.ChoosesBackup(r) {
+		return withoutLatest(op, r, c)
+	}
+
+	r, err = withoutLatest(op, WithBefore(r, c, before), c)
+	if err != nil || op.NamesLatest(r) {
+		return r, err
+	}
+	return withoutBefore(r, c, before)
+}
+
+// withoutLatest lets an operation choose the backup that `latest` stands for. It leaves any other request as it is.
+func withoutLatest(op model.Operation, r model.Request, c model.Cluster) (model.Request, error) {
 	i := op.LatestArg(r)
 	if i < 0 {
 		return r, nil
@@ -52,7 +70,11 @@ func LatestBackupOr(r model.Request, c model.Cluster, next model.Advice) (string
 			"@%s has no verified backup of its present core: %s", c.Name, former.OfFormerCore())
 	}
 
-	if last := LastGood(c); last != nil {
+	if r.Has(model.FlagBefore) {
+		if last, found, err := LastExportBefore(r, c, c.Name); found || err != nil {
+			return last.Run, err
+		}
+	} else if last := LastGood(c); last != nil {
 		return last.Run, nil
 	}
 	if c.IsHosts() {

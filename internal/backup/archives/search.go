@@ -63,5 +63,32 @@ func UnpackStep(nth int, a backups.Archive, label, node string, argv []string) m
 	return step
 }
 
+// FindFiles is the name of the operation that searches the backups for the names of files.
+const FindFiles = "backups find"
+
+// FindCommand returns the command that searches a cluster's backups for the files whose names contain a text.
+func FindCommand(cluster, text string) model.Typed {
+	return model.Typed(model.Request{Operation: FindFiles, Args: []string{text}, Cluster: cluster}.Command())
+}
+
+const listingKey = "listing:"
+
+// ListingID returns the ID of the step that lists the files in a copy of a backup.
+func ListingID(a backups.Archive, label string) model.StepID {
+	return model.StepID{Key: listingKey + a.Run, Label: label}
+}
+
+// ListingStep returns a step that streams a backup to the command argv on the backup's host, which only lists its files.
+func ListingStep(a backups.Archive, label string, argv []string) model.Step {
+	step := SearchStep(a, label, a.Node, argv)
+	step.Key = ListingID(a, label).Key
+	return step
+}
+
+// IsListing reports whether a step only lists the files in a copy. Its run reports a copy that it can't read, and goes on.
+func IsListing(s model.Step) bool { return strings.HasPrefix(s.Key, listingKey) }
+
 // IsStream reports whether a step reads its archive as a stream.
-func IsStream(s model.Step) bool { return IsSearch(s) || strings.HasPrefix(s.Key, unpackKey) }
+func IsStream(s model.Step) bool {
+	return IsSearch(s) || IsListing(s) || strings.HasPrefix(s.Key, unpackKey)
+}

@@ -22,6 +22,15 @@ func withExtraFlag(r model.Request, c model.Cluster, flag, value string, without
 	return model.Typed(model.Request{Operation: r.Operation, Args: r.Args, Flags: flags, Cluster: c.Name}.Command())
 }
 
+// withFlag returns a request's command with one more flag. The value of a switch is "".
+func withFlag(r model.Request, flag, value string) model.Typed {
+	flags := map[string][]string{}
+	maps.Copy(flags, r.Flags)
+	flags[flag] = []string{value}
+	r.Flags = flags
+	return model.Typed(r.Command())
+}
+
 // undoCommand returns the command that puts back what a request's run replaced.
 func undoCommand(r model.Request, c model.Cluster) model.Typed {
 	return withExtraFlag(r, c, flagUndo, c.Run, flagPartial)

@@ -129,7 +129,8 @@ func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Arc
 	hosts = slices.Compact(hosts)
 	switch {
 	case len(hosts) == 1:
-		return candidates, hosts[0], nil
+		candidates, err = archives.TakenBefore(r, c, candidates)
+		return candidates, hosts[0], err
 	case len(hosts) > 1:
 		return nil, "", model.Refuse(chooseHost(r, c, hosts), "%d hosts have backups that may have %s", len(hosts), source.Quoted(file))
 	case len(ofOtherHosts) > 0:
@@ -145,8 +146,8 @@ func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Arc
 		return nil, "", model.Refuse(archives.SeeBackups(c), "@%s has no backup of files", c.Name)
 	}
 
-	next := model.Advise("Name one of those paths, or something below it. To save more, add it to `paths` in backup.sources.")
-	return nil, "", model.Refuse(next.NeedingOtherWords(), "no backup has %s: the backups have only %s", source.Quoted(file),
+	next := model.Advise("To save more, add it to `paths` in backup.sources.").And(offerFind(r, "find a file by its name", path.Base(file)))
+	return nil, "", model.Refuse(next, "no backup has %s: the backups have only %s", source.Quoted(file),
 		listPaths(otherPaths))
 }
 
@@ -228,7 +229,7 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 		Risk: "No live file changes: it goes to " + source.Quoted(into) + "."}
 
 	if searchesAll(r) {
-		p.Brief.What += "the newest backup that has it"
+		p.Brief.What += "the newest backup" + describeBefore(r, c) + " that has it"
 		oldest := candidates[len(candidates)-1]
 		p.Brief.Extent = "Searches " + prose.Count(len(candidates), "backup") + ", back to " + c.FormatTime(oldest.Taken()) + "."
 	} else {
@@ -245,6 +246,15 @@ func planFile(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	clean := h.step(stepSweep, sweepScript, source.Part{}).AsCleanup().Tolerated()
 	p.Steps = slices.Concat([]model.Step{h.prepare()}, h.search(c, candidates, file), []model.Step{keep, clean})
 	return p, nil
+}
+
+// describeBefore returns the words that follow "backup" in a request with --before, with a blank before them. Otherwise it returns "".
+func describeBefore(r model.Request, c model.Cluster) string {
+	before, err := archives.Before(r, c)
+	if err != nil || before.IsZero() {
+		return ""
+	}
+	return " before " + c.FormatTime(before)
 }
 
 // restoredDir returns the new directory into which a run unpacks files.

@@ -1,7 +1,9 @@
 package hostbackup
 
 import (
+	"cmp"
 	"path"
+	"strings"
 
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/model"
@@ -27,6 +29,19 @@ func offerSearch(c model.Cluster, a backups.Archive, file string) model.Advice {
 	next := model.OfferTo("get it from the newest backup that has it", withExtraFlag(r, c, flagFile, file))
 	next.Buttons = &model.Buttons{Labels: []string{"Search the backups"}}
 	return next.NeedingOtherWords()
+}
+
+// offerFind offers `backups find` for a text, after a restore whose --file names no file. purpose completes "To …, type".
+func offerFind(r model.Request, purpose, text string) model.Advice {
+	return model.OfferTo(purpose, archives.FindCommand(r.Cluster, text)).NeedingOtherWords()
+}
+
+// beginningOfName returns the part of a mistyped path that is most likely right: the first letters of the file's name.
+func beginningOfName(file string) string {
+	const length = 4
+	name := path.Base(file)
+	stem := []rune(cmp.Or(strings.TrimSuffix(name, path.Ext(name)), name))
+	return string(stem[:min(len(stem), length)])
 }
 
 // OnlyFile returns a variant of a restore request, which unpacks only the path of --of, on the backup's own host.

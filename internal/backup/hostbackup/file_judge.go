@@ -156,14 +156,22 @@ func (s *fileSearch) whyNotSearched(a backups.Archive, seen map[string]string, s
 		return ledElsewhere(s.cluster, a, s.file)
 	case seen["state"] == searchForgotten:
 		return blocker{why: "the repository doesn't have its snapshot"}
+	default:
+		return whyUnread(a, seen, spoiled)
+	}
+}
+
+// whyUnread says why a step could read a backup at none of its locations. seen and spoiled are as in whyNotSearched.
+func whyUnread(a backups.Archive, seen map[string]string, spoiled string) blocker {
+	switch {
 	case seen["locked"] != "":
 		return blocker{"its copy is encrypted, and alsbot has no key that opens it",
-			model.Advise("Set backup.age_identity of @%s, run %s, and restore again.", a.Cluster, model.Typed("alsbot reload"))}
+			model.Advise("Set backup.age_identity of @%s, run %s, and try again.", a.Cluster, model.Typed("alsbot reload"))}
 	case seen["unread"] != "":
-		return blocker{printed.Printable(seen["unread"], 3*maxQuoted), model.Advise("When that backup can be read, restore again.")}
+		return blocker{printed.Printable(seen["unread"], 3*maxQuoted), model.Advise("When that backup can be read, try again.")}
+	default:
+		return blocker{why: cmp.Or(spoiled, "no usable copy of it is left")}
 	}
-
-	return blocker{why: cmp.Or(spoiled, "no usable copy of it is left")}
 }
 
 // noteUnread adds a remark that names the newest backup that couldn't be searched, and counts the others. The report lists all of them.
@@ -205,7 +213,8 @@ func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]str
 	// type is that of the unpacked path, and totype that of the live one. "d" means a directory.
 	isFolderInBoth := seen["type"] == "d" && seen["totype"] == "d"
 	if seen["same"] != "" {
-		v.AddRemark("The live file has the same contents", s.chooseOlder(a))
+		v.AddRemark("The live file has the same contents",
+			model.AdviseTo("list its older versions", archives.FindCommand(a.Cluster, s.file)))
 	} else if isFolderInBoth && len(p.Series) > 1 {
 		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The folder lacks what was deleted before that backup")
 		v.Next = v.Next.And(s.chooseOlder(a))
@@ -298,18 +307,19 @@ func (s *fileSearch) explainAbsence(v *model.Verdict, r model.Request, p model.P
 
 	oldest := s.lacking[len(s.lacking)-1]
 	v.Account.Wrong = []string{file + " is " + s.describeAbsence() + " in " + originOf(c, oldest)}
-	v.Next = offerSearch(c, oldest, s.file)
+	findSimilar := offerFind(r, "list the files with a similar name", beginningOfName(s.file))
+	v.Next = offerSearch(c, oldest, s.file).And(findSimilar)
+	v.Mistyped = len(s.unread) == 0 && len(v.Archives) == 0 // Otherwise something is wrong with the backups.
 	if searchesAll(r) {
 		v.Account.Wrong = []string{file + " is " + s.describeAbsence() + " in " + prose.Count(len(s.lacking), "backup") +
 			" of " + oldest.Node + ", back to " + c.FormatTime(oldest.Taken())}
-		v.Next = model.Advise("Check the spelling, also of capital letters. If you don't know the name, restore its folder with --file, "+
-			"from a backup that is older than the loss. %s has the IDs.", listBackupsCommand(c.Name, s.file)).NeedingOtherWords()
+		v.Next = model.Advise("Check the spelling, also of capital letters.").And(findSimilar)
 	}
 
 	if pattern := p.Noted(notedExcluded); pattern != "" {
 		v.Account.Touched = []string{"The pattern " + source.Quoted(pattern) + " of `exclude` leaves it out"}
 		v.Next = model.Advise("To save it from now on, change `exclude` in backup.sources.").NeedingOtherWords()
-	} else if strings.ContainsAny(s.file, "?[{") && len(s.unread) == 0 {
+	} else if strings.ContainsAny(s.file, "*?[{") && len(s.unread) == 0 {
 		v.Account.Touched = []string{"--file takes no wildcards, so alsbot has looked for exactly that name"}
 	}
 

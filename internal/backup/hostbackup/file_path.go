@@ -24,15 +24,13 @@ func checkFile(r model.Request) error {
 	typed := r.Flag(flagFile)
 	typeWholePath := model.Advise("Type the whole path, such as /srv/uploads/3.jpg.").NeedingOtherWords()
 	switch {
-	case strings.HasPrefix(typed, "-"):
-		return model.Refuse(typeWholePath, "--file can't begin with a dash: %s", source.Quoted(typed))
 	case !path.IsAbs(typed):
-		return model.Refuse(typeWholePath, "--file must begin with a slash: %s", source.Quoted(typed))
+		return model.Refuse(offerFind(r, "find the file", typed), "--file needs a whole path: %s", source.Quoted(typed))
 	case slices.Contains(strings.Split(typed, "/"), ".."):
 		return model.Refuse(typeWholePath, `--file can't contain "..": %s`, source.Quoted(typed))
-	case strings.Contains(typed, "*"):
-		return model.Refuse(model.Advise("Name one file, or the folder that has the files.").NeedingOtherWords(),
-			"--file takes no wildcards: %s", source.Quoted(typed))
+	case strings.Contains(typed, "*") && searchesAll(r): // With an ID, the star is a character of a name that `backups find` has listed.
+		next := model.Advise("Name one file, or the folder that has the files.").And(offerFind(r, "list the files that match", typed))
+		return model.Refuse(next, "--file takes no wildcards: %s", source.Quoted(typed))
 	case requestedPath(r) == "/":
 		return model.Refuse(model.Advise("For all files of a backup, leave --file out.").NeedingOtherWords(), "--file takes one file or folder")
 	}
@@ -87,17 +85,7 @@ func spellings(name string) string {
 	var pattern strings.Builder
 	for _, r := range norm.NFC.String(name) {
 		pattern.WriteString(anyQuotes)
-		forms := strings.Split(lookalikes[r], "")
-		forms = prose.Unique(append(forms, string(r), norm.NFD.String(string(r))))
-		for i, form := range forms {
-			forms[i] = escapeBytes(form)
-		}
-
-		if len(forms) == 1 {
-			pattern.WriteString(forms[0])
-		} else {
-			pattern.WriteString("(?:" + strings.Join(forms, "|") + ")")
-		}
+		pattern.WriteString(anyOf(append(strings.Split(lookalikes[r], ""), string(r), norm.NFD.String(string(r)))))
 	}
 
 	pattern.WriteString(anyQuotes)
@@ -105,6 +93,19 @@ func spellings(name string) string {
 		pattern.WriteString("|" + escapeBytes(name))
 	}
 	return pattern.String()
+}
+
+// anyOf returns a Perl pattern that matches each of some texts.
+func anyOf(texts []string) string {
+	texts = prose.Unique(texts)
+	for i, text := range texts {
+		texts[i] = escapeBytes(text)
+	}
+
+	if len(texts) == 1 {
+		return texts[0]
+	}
+	return "(?:" + strings.Join(texts, "|") + ")"
 }
 
 // escapeBytes writes each byte of a text as \xNN, apart from ASCII's letters and digits.

@@ -183,7 +183,8 @@ func planMissing(r model.Request, c model.Cluster, rs model.Results) (model.Plan
 		rp.skip(a.Source.Identity(), "", "somebody has accepted its loss")
 	}
 	for _, a := range expected.unusable {
-		rp.refuse(a.Source.Identity(), blocker{"none of its backups can be used, so it may be missing", archives.SeeBackups(c)})
+		why := "none of its backups" + describeBefore(r, c) + " can be used, so it may be missing"
+		rp.refuse(a.Source.Identity(), blocker{why, archives.SeeBackups(c)})
 	}
 
 	if len(fileSteps)+len(databaseSteps) > 0 {
@@ -357,7 +358,7 @@ func (rp *restorePlan) describeComing(coming []model.SeriesWork) {
 		p.Brief.Extent += " A second request is needed for " + countEntries(later) + "."
 	}
 
-	again := RestoreMissing(c.Name, rp.expectedData.host)
+	again := restoreMissingAgain(c, rp.expectedData.host, rp.before)
 	p.IfLost = model.Advise("Nothing was overwritten. To put back what is still missing, type %s.", again)
 }
 

@@ -19,6 +19,8 @@ import (
 // expectedData is the data that a host should have, according to its backups.
 type expectedData struct {
 	host string
+	// before is the value of --before, or "".
+	before string
 	// places is sorted by path, and databases has the newest backups first.
 	places    []savedPlace
 	databases []backups.Archive
@@ -53,7 +55,21 @@ func (p savedPlace) root() string {
 
 // RestoreMissing returns the command that puts back what a host lacks.
 func RestoreMissing(cluster, host string) model.Typed {
-	return model.Typed("restore " + model.Latest + " --node " + host + " --" + flagMissing + " @" + cluster)
+	return restoreMissingAgain(model.Cluster{Name: cluster}, host, "")
+}
+
+// restoreMissingAgain returns the command that goes on with a `restore --missing`. before is the value of its --before, or "".
+func restoreMissingAgain(c model.Cluster, host, before string) model.Typed {
+	return latestOnHost(c, host, before, "--"+flagMissing)
+}
+
+// latestOnHost returns a command `restore latest` for a host, with further words. before is the value for --before, or "".
+func latestOnHost(c model.Cluster, host, before string, further ...string) model.Typed {
+	words := append([]string{"restore", model.Latest, "--" + model.FlagNode, host}, further...)
+	if before != "" {
+		words = append(words, "--"+model.FlagBefore, model.Quote(before))
+	}
+	return c.Command(words...)
 }
 
 // checkMissing refuses the arguments that make no sense beside --missing.
@@ -76,7 +92,7 @@ func checkMissing(r model.Request) error {
 // repository is the zero value until the host has listed its restic snapshots. That list can change which backup a folder comes from,
 // but adds no folder.
 func expectedDataOfHost(r model.Request, c model.Cluster, repository snapshotList) (expectedData, error) {
-	expected := expectedData{host: r.Flag(model.FlagNode), projects: map[string]source.Project{}}
+	expected := expectedData{host: r.Flag(model.FlagNode), before: r.Flag(model.FlagBefore), projects: map[string]source.Project{}}
 	if err := checkMissing(r); err != nil {
 		return expected, err
 	}
@@ -84,17 +100,15 @@ func expectedDataOfHost(r model.Request, c model.Cluster, repository snapshotLis
 		return expected, err
 	}
 
-	// A series is the backups of one database, list of paths or Compose stack. The field File is its name.
-	series := map[string][]backups.Archive{}
-	var hosts, seriesNames []string
+	var usable []backups.Archive
+	var hosts []string
 	for _, a := range archives.Listed(c) {
 		isOfOtherHost := expected.host != "" && a.Node != expected.host
 		if isOfOtherHost || !canRestoreMissing(c, a) {
 			continue
 		}
-		series[a.File] = append(series[a.File], a)
+		usable = append(usable, a)
 		hosts = append(hosts, a.Node)
-		seriesNames = append(seriesNames, a.File)
 	}
 
 	hosts = sortedUnique(hosts)
@@ -107,6 +121,19 @@ func expectedDataOfHost(r model.Request, c model.Cluster, repository snapshotLis
 	}
 
 	expected.host = hosts[0]
+	usable, err := takenBeforeOrAccepted(r, c, usable)
+	if err != nil {
+		return expected, err
+	}
+
+	// A series is the backups of one database, list of paths or Compose stack. The field File is its name.
+	series := map[string][]backups.Archive{}
+	var seriesNames []string
+	for _, a := range usable {
+		series[a.File] = append(series[a.File], a)
+		seriesNames = append(seriesNames, a.File)
+	}
+
 	for _, name := range prose.Unique(seriesNames) {
 		expected.add(series[name], repository)
 	}
@@ -123,6 +150,23 @@ func expectedDataOfHost(r model.Request, c model.Cluster, repository snapshotLis
 	slices.SortStableFunc(expected.places, func(a, b savedPlace) int { return cmp.Compare(a.Path, b.Path) })
 	expected.places = slices.CompactFunc(expected.places, func(a, b savedPlace) bool { return a.Path == b.Path })
 	return expected, nil
+}
+
+// takenBeforeOrAccepted returns those of some backups that began before the request's --before, in their order. A newer backup stays too
+// if it says that somebody accepted the loss of its data, so that such data doesn't come back.
+func takenBeforeOrAccepted(r model.Request, c model.Cluster, candidates []backups.Archive) ([]backups.Archive, error) {
+	earlier, err := archives.TakenBefore(r, c, candidates)
+	if err != nil {
+		return nil, err
+	}
+
+	var accepted []backups.Archive
+	for _, a := range candidates[:len(candidates)-len(earlier)] { // The newest come first.
+		if _, isAccepted := a.Notes.Of(source.LossAccepted); isAccepted {
+			accepted = append(accepted, a)
+		}
+	}
+	return append(accepted, earlier...), nil
 }
 
 // canRestoreMissing reports whether `restore --missing` may take data from a backup. The backup must be usable, and must belong to

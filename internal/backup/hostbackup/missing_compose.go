@@ -77,7 +77,7 @@ func (rp *restorePlan) adviseCompose() model.Advice {
 	}
 
 	host := rp.expectedData.host
-	again := RestoreMissing(rp.cluster.Name, host)
+	again := restoreMissingAgain(rp.cluster, host, rp.before)
 	switch {
 	case isWaiting:
 		return model.Advise("To create the containers and start only the databases, run this on %s: %s. Then type %s again.",

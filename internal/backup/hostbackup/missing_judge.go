@@ -50,7 +50,7 @@ func verdictOnUnrestored(p model.Plan) model.Verdict {
 }
 
 // judgeMissing gives the verdict of `restore --missing`. It says what is back and what isn't, with a row for each entry of the plan.
-func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
+func judgeMissing(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	host := p.Series[0].Node
 	p.Series = slices.Clone(p.Series) // An entry that failed gets its blocker in this copy.
 	rows := [][]string{{"WHAT", "RESULT", "BACKUP"}}
@@ -96,7 +96,8 @@ func judgeMissing(c model.Cluster, p model.Plan, rs model.Results) model.Verdict
 	case v.Outcome == model.Succeeded:
 		v.Next = p.Next
 	case anyStepFailed || p.Next.Empty():
-		v.Next = v.Next.And(model.Advise("To put back the rest, type %s again.", RestoreMissing(c.Name, host)))
+		again := restoreMissingAgain(c, host, r.Flag(model.FlagBefore))
+		v.Next = v.Next.And(model.Advise("To put back the rest, type %s again.", again))
 	default:
 		v.Next = v.Next.And(p.Next)
 	}

@@ -162,7 +162,7 @@ func (rp *restorePlan) offerWholeStack(stack string) model.Advice {
 
 	series := model.Quote(source.StackName(stack))
 	return model.Advise("To replace all data of the stack, type %s.",
-		rp.cluster.Command("restore", model.Latest, "--of", series, "--node", rp.expectedData.host, "--"+flagReplace))
+		latestOnHost(rp.cluster, rp.expectedData.host, rp.before, "--of", series, "--"+flagReplace))
 }
 
 // batch contains the places that one pass over an archive unpacks onto one disk.

@@ -45,7 +45,9 @@ var Restore = model.Operation{
 		"--file unpacks only one file or folder, and needs only its room. On the backup's own host, it needs no approval by default. " +
 		"With `latest`, it takes the newest backup that has the path, and --node chooses whose backups are searched.\n" +
 		"`latest --missing` puts back each folder, volume and database of one host that is absent or empty. It overwrites nothing.\n" +
-		"Otherwise, `latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.",
+		"Otherwise, `latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.\n" +
+		"With --before, `latest` ignores all backups from that time on. A day means its beginning, so `--before today` takes yesterday's.\n" +
+		"If you know only a part of a file's name, type `backups find NAME`.",
 	Cautions: []string{restoreCaution},
 	Proof:    "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",
 	Example:  "backups restore k3v9t2m7xq @web",
@@ -56,6 +58,7 @@ var Restore = model.Operation{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "the host that gets the data; default: the backup's own"},
 		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Database or directory",
 			Help: "with `latest`, the database, container or directory"},
+		archives.BeforeFlag,
 		{Name: flagBeside, Label: "beside the live database: replace nothing, and get single tables back",
 			Help: "load the database under another name, and replace nothing"},
 		{Name: flagPartial, Label: "partial: leave out what doesn't load", Help: "leave out the objects that don't load, and list them"},
@@ -153,9 +156,9 @@ func MayNameOwnHost(r model.Request) bool {
 // WithoutOwnHost finds out whether the --node of a restore with --beside or --file only names the backup's own host, which is less
 // dangerous than another. It also returns the request with the ID of its backup and without --node. MayNameOwnHost must be true for the
 // request.
-func WithoutOwnHost(r model.Request, c model.Cluster) (_ model.Request, isOwn bool) {
+func WithoutOwnHost(op model.Operation, r model.Request, c model.Cluster) (_ model.Request, isOwn bool) {
 	if r.Arg(0) == model.Latest {
-		r, _ = chooseLatest(r, c) // After a refusal the request still has `latest`, which is the ID of no backup.
+		r, _ = archives.WithBackupID(op, r, c) // After a refusal the request still has `latest`, which is the ID of no backup.
 	}
 	a, err := archives.Recorded(c, r.Arg(0))
 	isOwn = err == nil && a.Cluster == c.Name && a.Node == r.Flag(model.FlagNode)

@@ -15,7 +15,7 @@ import (
 func judgeRestore(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	switch {
 	case r.Has(flagMissing):
-		return judgeMissing(c, p, rs)
+		return judgeMissing(r, c, p, rs)
 	case r.Has(flagReplace):
 		return judgeReplace(r, c, p, rs)
 	case r.Has(flagFile):

@@ -31,6 +31,11 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 	}
 	c.History.Archives = eligible
 
+	c, err := asItWasBefore(r, c)
+	if err != nil {
+		return r, err
+	}
+
 	candidates := latestCandidates(r, c)
 	if len(candidates) == 0 {
 		return r, refuseNoCandidate(c, r.Flag(archives.FlagOf))
@@ -52,6 +57,27 @@ func chooseLatest(r model.Request, c model.Cluster) (model.Request, error) {
 
 	r.Args = []string{chosen.Run}
 	return r, nil
+}
+
+// asItWasBefore returns a cluster whose history ends at the request's --before. It refuses the request if all backups that fit --of and
+// --node are newer, so that no backup of another host takes their place.
+func asItWasBefore(r model.Request, c model.Cluster) (_ model.Cluster, err error) {
+	if !r.Has(model.FlagBefore) {
+		return c, nil
+	}
+
+	var usable []backups.Archive
+	for _, a := range archives.Of(archives.Listed(c), r.Flag(archives.FlagOf)) {
+		if a.Source != nil && archives.IsUsable(a) {
+			usable = append(usable, a)
+		}
+	}
+	if _, err := archives.TakenBefore(r, c, archives.PreferHost(c, usable, r.Flag(model.FlagNode))); err != nil {
+		return c, err
+	}
+
+	c.History.Archives, err = archives.TakenBefore(r, c, c.History.Archives)
+	return c, err
 }
 
 // canBeLatest reports whether a request's `latest` may mean a backup, as far as its contents go. A backup doesn't count if it lost

@@ -104,6 +104,8 @@ type Archive struct {
 	Held bool `json:"held,omitempty"`
 	// Named is true for a copy of an archive that a person named, although alsbot named the copy itself. Named isn't stored.
 	Named bool `json:"-"`
+	// IsOfFormerCore is true if the cluster's name now leads to another core than the one that made the archive. It isn't stored.
+	IsOfFormerCore bool `json:"-"`
 	// Away is when a check couldn't find out whether the archive is on its node. Away isn't stored.
 	Away time.Time `json:"-"`
 	// AdoptedFrom is the location or the directory in which `alsbot recover` found the archive, and AdoptedAt is when.

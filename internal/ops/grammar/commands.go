@@ -40,7 +40,7 @@ func matchAlias(c model.Catalogue, words []word) (model.Operation, bool) {
 	takesBackup := len(op.Params) > 0 && op.Params[0].Names == model.NamesBackup
 	isBackup := takesBackup && (op.NeedsSources || isLatestOrID(next))
 	isFlagOrPath := strings.HasPrefix(next, "-") || strings.HasPrefix(next, "/")
-	return op, isBackup || isFlagOrPath
+	return op, isBackup || isFlagOrPath || op.ListsFiles // Any word may be a part of a file's name.
 }
 
 // takesFlag reports whether an operation declares a flag. The name has no dashes.

@@ -6,7 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/text/prose"
@@ -25,6 +27,8 @@ type Surroundings struct {
 	Hosts, Schedules []string
 	// Clusters contains the ALS clusters.
 	Clusters []string
+	// Now is the present time in the cluster's time zone. It may be zero if the caller only asks whether there is a guess.
+	Now time.Time
 	// Knows reports whether the cluster has a service, a pending package or a database with a name. It may be nil.
 	Knows func(name string) bool
 	// LastUpdate returns the ID of the run that an undo takes back, or "". It may be nil.
@@ -121,8 +125,8 @@ func IsMisread(text string, r model.Request, c model.Catalogue) bool {
 		return err != nil
 	}
 
-	isBareRestoreOnHosts := op.Alias == "restore" && op.NeedsSources && len(r.Flags) == 0
-	takesID := op.Name == "run" || op.Name == "undo" || isBareRestoreOnHosts
+	isRestoreOnHosts := op.Alias == "restore" && op.NeedsSources
+	takesID := op.Name == "run" || op.Name == "undo" || isRestoreOnHosts
 	return takesID && !isLatestOrID(r.Arg(0))
 }
 
@@ -165,6 +169,10 @@ func (p *parser) guess(words []word, around Surroundings) (Guess, bool) {
 	isBuiltInSubcommand := found && strings.Contains(op.Name, " ") && op.Definition == ""
 	if isBuiltInSubcommand {
 		return refused(p.corrections("Did you mean %s?", []string{op.Name}, plural), "There is no command %q", firstTwo(words))
+	}
+
+	if guess, found := p.guessEarlier(words, around); found {
+		return guess, true
 	}
 
 	s := readSentence(words, around)
@@ -296,6 +304,9 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 	if err != nil && !lacksArgument(err) {
 		return Guess{}, false
 	}
+	if guessed.refusePartOfName() != nil { // The parser's own refusal offers the search.
+		return Guess{}, false
+	}
 	if op.Name == "cancel" && len(unplaced) > 0 { // `stop nginx` isn't about a run.
 		return Guess{}, false
 	}
@@ -314,7 +325,7 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 	changesNothing := reads || guessed.req.Dry
 	ignoresOnlyHarmlessNames := syn.names == harmless && len(unused) == len(names)
 	fits := len(unused) == 0 || ignoresOnlyHarmlessNames
-	next := syn.offer(s, guessed.req, changesNothing, fits)
+	next := offerFind(op, guessed.req, s, names, around).And(syn.offer(s, guessed.req, changesNothing, fits))
 
 	adviceExplainsAll := syn.advice != "" && reads
 	switch {
@@ -408,6 +419,9 @@ func flagsFor(op model.Operation, typed []word) (flags []word, foreign []string,
 // contains its words that the table of synonyms doesn't know.
 func (p *parser) refusalHelpsMore(typed []word, guessed model.Operation, s sentence, names []string) bool {
 	typedOp, _, found := findByName(p.catalogue, typed)
+	if aliased, _ := findByAlias(p.catalogue, typed[0].text); aliased.ListsFiles || typedOp.ListsFiles { // The other words are its pattern.
+		return true
+	}
 	if !found && p.resemblesCommand(typed, names) {
 		return true
 	}
@@ -550,7 +564,7 @@ func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits boo
 	case changesNothing:
 		return next.WithOffers(command)
 	case wantsOlderBackup:
-		return adviseOnOlderBackup(req, command)
+		return adviseOnOlderBackup(req)
 	case isForLater && syn.names != asSchedule:
 		return next.And(model.Advise("For a later time, add --at and the time."))
 	case doesOnlyWhatWasTyped:
@@ -561,12 +575,10 @@ func (syn synonym) offer(s sentence, req model.Request, changesNothing, fits boo
 }
 
 // adviseOnOlderBackup offers the list of backups to a person who wants an older backup than the latest, which the guessed request
-// would use. command is that request as text. It may remove --of from the flags of req.
-func adviseOnOlderBackup(req model.Request, command model.Typed) model.Advice {
+// would use. It may remove --of from the flags of req.
+func adviseOnOlderBackup(req model.Request) model.Advice {
 	if req.Has(flagFile) {
-		list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: map[string][]string{"of": req.Flags[flagFile]}}
-		return model.OfferTo("choose a backup", model.Typed(list.Command())).
-			And(model.Advise("Then put its ID in the place of latest in %s.", command))
+		return model.OfferTo("choose a version", archives.FindCommand(req.Cluster, req.Flag(flagFile)))
 	}
 
 	list := model.Request{Operation: "backups", Cluster: req.Cluster, Flags: req.Flags}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops/grammar"
@@ -13,6 +14,7 @@ import (
 
 var around = grammar.Surroundings{Hosts: []string{"web1", "web2"}, Schedules: []string{"weekly-patch"},
 	Clusters: []string{"prod", "prod-us"}, Knows: func(name string) bool { return name == "nginx" || name == "shop" },
+	Now:        time.Date(2027, time.January, 9, 12, 0, 0, 0, time.UTC),
 	LastUpdate: func() string { return "k3v9t2abcd" }}
 
 // outcome returns "runs COMMAND", "offers COMMAND", "names COMMAND" for advice without a button, or "" without a guess.
@@ -75,9 +77,22 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"restore --file /srv/3.jpg":          "offers backups restore latest --file /srv/3.jpg",
 		`restore latest "/srv/A, b 2.jpg"`:   `offers backups restore latest --file "/srv/A, b 2.jpg"`,
 		"undelete file /etc/hosts on web1":   "offers backups restore latest --file /etc/hosts --node web1",
-		"restore /etc/hosts from yesterday":  "offers backups --of /etc/hosts",
+		"restore /etc/hosts from yesterday":  "offers backups restore latest --before 2027-01-09 --file /etc/hosts",
 		"restore latest --file /srv/a b.jpg": "",
+		"restore --file invoice":             "",
+		"restore invoice":                    "offers backups find invoice",
+		"find -rf":                           "",
 		"restore k3v9t2abcd /etc/hosts":      "",
+
+		"restore yesterday":                    "offers backups restore latest --before 2027-01-09",
+		"restore yesterday's backup of shop":   "offers backups restore latest --before 2027-01-09 --of shop",
+		"restore yesterday --of shop --beside": "offers backups restore latest --before 2027-01-09 --beside --of shop",
+		"restore shop before yesterday":        "offers backups restore latest --before 2027-01-08 --of shop",
+		"restore shop from last week":          "offers backups restore latest --before 2027-01-04 --of shop",
+		"recover shop on web1 2 hours ago":     `offers backups restore latest --before "Sat 2027-01-09 10:00 UTC" --node web1 --of shop`,
+		"restore shop tomorrow":                "names backups restore latest --of shop",
+		"search for invoice":                   "runs backups find invoice",
+		"where is the file invoice":            "offers backups find invoice",
 
 		// A guess that would drop a word of meaning is only offered.
 		"backup verify latest":      "offers backups verify latest",
@@ -139,7 +154,7 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"apt upgrade -s":               "names os patch",
 		"pause weekly-patch --dry-run": "names schedule pause weekly-patch",
 		"reload nginx":                 "names restart nginx",
-		"restore shop from yesterday":  "offers backups --of shop",
+		"restore the old shop":         "offers backups --of shop",
 		"restore k3v9t2abcd please":    "",
 		// The refusal of the command itself says more.
 		"os status --node":   "",

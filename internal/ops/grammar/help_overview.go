@@ -90,7 +90,7 @@ func AsksForAll(c model.Catalogue, topic string) bool {
 	return strings.EqualFold(topic, TopicAll) && !isTaken
 }
 
-// everyDay contains the ten most used commands, each in its form for ALS and for plain hosts.
+// everyDay contains the most used commands, each in its form for ALS and for plain hosts. A form without a name doesn't exist.
 var everyDay = []struct{ onALS, onHosts HelpLine }{
 	{HelpLine{"status", "which roles are running"}, HelpLine{"status", "how the hosts are"}},
 	{HelpLine{"problems", "what needs you"}, HelpLine{"problems", "what needs you"}},
@@ -98,13 +98,14 @@ var everyDay = []struct{ onALS, onHosts HelpLine }{
 	{HelpLine{"patch install", "install them"}, HelpLine{"os patch", "install the security updates"}},
 	{HelpLine{"backup", "take a backup now"}, HelpLine{"backup", "take a backup now"}},
 	{HelpLine{"backups", "list the backups"}, HelpLine{"backups", "list the backups"}},
+	{HelpLine{}, HelpLine{"find", "find a file and its versions in the backups"}},
 	{HelpLine{"restore", "restore the cluster from one"}, HelpLine{"restore", "get a file or a database back"}},
 	{HelpLine{"logs", "read a log"}, HelpLine{"logs", "read the log of a service"}},
 	{HelpLine{"restart", "restart roles"}, HelpLine{"restart", "restart a service"}},
 	{HelpLine{"runs", "what has run, and what waits"}, HelpLine{"runs", "what has run, and what waits"}},
 }
 
-// EveryDay returns the short help: a group without a title, with those of the ten most used commands that the catalogue contains,
+// EveryDay returns the short help: a group without a title, with those of the most used commands that the catalogue contains,
 // and then a group with the catalogue's procedures, if there are any.
 func EveryDay(c model.Catalogue) []HelpGroup {
 	var mostUsed HelpGroup
@@ -112,6 +113,10 @@ func EveryDay(c model.Catalogue) []HelpGroup {
 		line := forms.onALS
 		if c.IsForHosts() {
 			line = forms.onHosts
+		}
+
+		if line.Name == "" {
+			continue
 		}
 
 		p := parser{catalogue: c}

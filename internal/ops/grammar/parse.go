@@ -365,6 +365,10 @@ func readFlag(op model.Operation, typed string, words []word) (flag model.Flag, 
 func findFlag(op model.Operation, typed string) (model.Flag, error) {
 	name, hasDashes := strings.CutPrefix(typed, "--")
 	isOneWord := name != "" && !strings.ContainsFunc(name, unicode.IsSpace)
+	if !hasDashes && op.ListsFiles {
+		return model.Flag{}, model.Refuse(model.Advise("For a name with a dash, put a star before it: *%s.", typed).And(usageLine(op)),
+			"%q isn't a flag", typed)
+	}
 	if !hasDashes || !isOneWord {
 		return model.Flag{}, model.Refuse(usageLine(op), "%q isn't a flag: write flags in full, with two dashes", typed)
 	}
@@ -471,7 +475,7 @@ func (p *parser) checkArgs(op model.Operation) error {
 	for i, param := range op.Params {
 		if i >= len(args) {
 			if !param.Optional {
-				return refuseMissing(op, param.Name, param.Help)
+				return cmp.Or(p.refusePartOfName(), refuseMissing(op, param.Name, param.Help))
 			}
 			return nil
 		}

@@ -3,6 +3,7 @@ package grammar
 import (
 	"strings"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/model"
 )
 
@@ -24,6 +25,16 @@ func onlyPath(names []string) string {
 		return ""
 	}
 	return candidates[0]
+}
+
+// refusePartOfName refuses a restore that names no backup, and whose --file is only a part of a name, as in `restore --file invoice`.
+// A form would only ask for the backup. It returns nil for any other request.
+func (p *parser) refusePartOfName() error {
+	typed := p.req.Flag(flagFile)
+	if p.req.Operation != archives.RestoreSource || typed == "" || strings.HasPrefix(typed, "/") {
+		return nil
+	}
+	return model.Refuse(model.OfferTo("find the file", archives.FindCommand(p.req.Cluster, typed)), "--file needs a whole path: %q", typed)
 }
 
 // adviseOnPath explains how to write a path for --file, if a restore has arguments too many that may belong to a path. For example,

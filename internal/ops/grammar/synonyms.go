@@ -120,6 +120,11 @@ var synonyms = []synonym{
 		advice: "Schedules are in alsbot's config, and --at starts one command later. To list the schedules, type %s."},
 
 	{words: "undo rollback revert", answers: "last latest change restore", onHosts: "undo", onALS: "undo", names: asArgument, alone: true},
+
+	{words: "find search locate", answers: "file folder named called deleted lost my old " + backingUp, onHosts: "backups find",
+		names: asArgument},
+	{words: "deleted lost where + file folder", answers: "named called my", onHosts: "backups find", names: asArgument},
+
 	{words: "restore + test try verify check", onHosts: "backups rehearse latest", names: asSeries},
 	{words: "restore + list ls show status history restores", onHosts: "runs", advice: "Restores are among the runs. To list those, type %s."},
 	{words: "restore recover undelete", onHosts: "backups restore latest", names: asSeries},

@@ -129,7 +129,8 @@ func (idx *index) addEnd(entry auditlog.Entry) {
 	delete(idx.open, entry.Run)
 
 	isBeforePeriod := entry.At.Before(idx.query.Since)
-	if run == nil || isBeforePeriod {
+	hasOnlyRead := entry.Change != nil && !isChange(*entry.Change) // An example is a restore that found no file with the typed name.
+	if run == nil || isBeforePeriod || hasOnlyRead {
 		return
 	}
 	run.entries = append(run.entries, uint32(entry.Seq))

@@ -48,7 +48,27 @@ func (c Cleaner) maskVerdict(stored *model.Verdict) *model.Verdict {
 	}
 	v.Lines = c.maskLines(v.Lines)
 	v.Screen = c.maskLines(v.Screen)
+	v.Data.Search = c.maskSearch(v.Data.Search)
 	return &v
+}
+
+// maskSearch returns a copy of the answer to `backups find` with the secrets in its names masked, or nil for nil.
+func (c Cleaner) maskSearch(stored *model.FileSearch) *model.FileSearch {
+	if stored == nil {
+		return nil
+	}
+
+	search := *stored
+	search.Files = slices.Clone(search.Files)
+	for i := range search.Files {
+		file := &search.Files[i]
+		file.Path = []byte(c.Secrets(string(file.Path)))
+		file.Versions = slices.Clone(file.Versions)
+		for j, version := range file.Versions {
+			file.Versions[j].Restore = model.Typed(c.Secrets(string(version.Restore)))
+		}
+	}
+	return &search
 }
 
 // maskTexts returns a copy of some texts with their secrets masked.
@@ -64,7 +84,9 @@ func (c Cleaner) maskTexts(texts []string) []string {
 func (c Cleaner) maskLines(lines []model.Line) []model.Line {
 	lines = slices.Clone(lines)
 	for i := range lines {
+		lines[i].Head = c.Secrets(lines[i].Head)
 		lines[i].Text = c.Secrets(lines[i].Text)
+		lines[i].Do = model.Typed(c.Secrets(string(lines[i].Do)))
 	}
 	return lines
 }

@@ -21,6 +21,7 @@ type Data struct {
 	Maintenance string   `json:"maintenance,omitempty"`
 	Version     string   `json:"version,omitempty"`
 	OpenItems   []Item   `json:"open_items,omitempty"`
+	Search      *Search  `json:"search,omitempty"`
 }
 
 // Roles counts the roles or hosts that are down.
@@ -97,6 +98,7 @@ func dataOf(stored model.Data, now time.Time) Data {
 		Maintenance: stored.Maintenance,
 		Version:     stored.Version,
 		OpenItems:   ItemsOf(stored.OpenItems, now),
+		Search:      searchOf(stored.Search),
 	}
 
 	if stored.CVE != nil {

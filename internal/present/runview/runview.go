@@ -58,7 +58,7 @@ type Statement struct {
 func Of(r runs.Run) View {
 	v := View{State: statewords.Plain(r.State), Trouble: statementAbout(r, r.Trouble), Next: r.Next}
 	v.Icon, v.Label = labelOf(r)
-	// The command was refused for its wording. It is stored as failed, but shown as "not started".
+	// A mistyped command is stored as failed, but shown as "not started" or "not found".
 	if r.Mistyped() {
 		v.State = strings.ToLower(v.Label)
 	}
@@ -164,6 +164,8 @@ func labelOf(r runs.Run) (icon, label string) {
 	switch {
 	case r.Verifying():
 		return "🔎", "Steps finished, verifying"
+	case r.Mistyped() && !r.Started.IsZero():
+		return Concern, "Not found"
 	case r.Mistyped(): // The command was refused for its wording.
 		return Concern, "Not started"
 	case r.State == runs.Awaiting && r.Stalled(): // The run waits for Slack or for a node.
