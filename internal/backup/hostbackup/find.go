@@ -56,7 +56,7 @@ var Find = model.Operation{
 		{Name: model.FlagNode, Kind: model.KindHost, Help: "only the backups of this host"},
 		{Name: archives.FlagOf, Kind: model.KindListed, Label: "Directory or stack", Help: "only the backups of this directory or stack"},
 		{Name: model.FlagBefore, Kind: model.KindTime, Label: "Only backups before", Help: "only the backups from before this time"},
-		{Name: flagCopies, Help: "also read the copies of archives that are no longer on their host, which may be a download"},
+		{Name: flagCopies, Help: "also read archives that are only left as copies; may be a download"},
 	},
 	Checks: checksOfFind,
 	Plan:   planFind,

@@ -62,6 +62,8 @@ func TestFindNeverTakesAGapForNoMatch(t *testing.T) {
 	for day := range 305 {
 		many = append(many, backupOf(fmt.Sprint("b", day), files, day+1))
 	}
+	withCopy := []backups.Archive{many[0], backupOf("b1", files, 2, onlyCopy)}
+	withRetired := []backups.Archive{many[0], backupOf("b1", files, 2, retired)}
 
 	for _, tt := range []struct {
 		name    string
@@ -73,8 +75,8 @@ func TestFindNeverTakesAGapForNoMatch(t *testing.T) {
 		{"late", many[:2], "backup=b0 searched\nbackup=b1 late\ndone=yes", model.Succeeded, `--before "Fri 2027-01-08 12:01 UTC"`},
 		{"damaged", many[:2], "backup=b0 damaged\nbackup=b1 searched\ndone=yes", model.Succeeded, "backups verify b0"},
 		{"cut short", many[:2], "backup=b0 searched\nbackup=b1 searched", model.Failed, "incomplete"},
-		{"a copy", []backups.Archive{many[0], backupOf("b1", files, 2, onlyCopy)}, "backup=b0 searched\ndone=yes", model.Succeeded, "--copies"},
-		{"a retired host", []backups.Archive{many[0], backupOf("b1", files, 2, retired)}, "backup=b0 searched\ndone=yes", model.Succeeded, "db9"},
+		{"a copy", withCopy, "backup=b0 searched\ndone=yes", model.Succeeded, "--copies"},
+		{"a retired host", withRetired, "backup=b0 searched\ndone=yes", model.Succeeded, "db9"},
 		{"too many", many, "backup=b0 searched\ndone=yes", model.Succeeded, "5 older backups"},
 	} {
 		v := answerOfFind(t, tt.history, tt.printed)

@@ -154,6 +154,7 @@ func TestStacksOnTheirBadNights(t *testing.T) {
 	s.hasLosses()
 	s.do(lacksOnWeb1, runs.Succeeded, "No data is missing.*somebody has accepted its loss")
 	s.do("restore "+last+" --file /opt/documents/.env", runs.Succeeded)
+	s.do(string(s.find("documents/.env").Files[0].Versions[0].Restore), runs.Succeeded)
 
 	// A manager has the Compose file, and a server that runs refuses the login.
 	n.Run(`mkdir -p /data/compose/7; cd /data/compose/7
