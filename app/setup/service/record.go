@@ -82,19 +82,19 @@ func (r record) save() error {
 	return account{}.write(recordFile, string(text)+"\n", 0o600)
 }
 
-// requirementsOf returns a short digest for each backup that the config asks for: one for the cluster, and one for each entry of
-// backup.sources on each host. Each digest also covers the locations and the age keys of the copies.
+// requirementsOf returns a short digest for each backup that the config asks for, by host: one for each entry of backup.sources on that
+// host, and one for the cluster under the host "". Each digest also covers the locations and the age keys of the copies.
 // The digests are stored in setup.json. A new digest shows that the config asks for something that older backups may lack.
-func requirementsOf(cl config.Cluster) (keys []string) {
-	add := func(what ...any) {
-		keys = append(keys, digest(fmt.Sprint(cl.Name, cl.Backup.Fetch, cl.Backup.AgeRecipients, what))[:16])
+func requirementsOf(cl config.Cluster) map[string][]string {
+	keyOf := func(what ...any) string {
+		return digest(fmt.Sprint(cl.Name, cl.Backup.Fetch, cl.Backup.AgeRecipients, what))[:16]
 	}
-	add() // This one is for the cluster as a whole.
+	keys := map[string][]string{"": {keyOf()}}
 
 	for _, s := range configured.Sources(cl) {
 		for _, h := range cl.Hosts {
 			if s.IsOn(h.Name, h.Roles) {
-				add(h.Name, s.Kind, s.Names, s.Container)
+				keys[h.Name] = append(keys[h.Name], keyOf(h.Name, s.Kind, s.Names, s.Container))
 			}
 		}
 	}
@@ -112,8 +112,10 @@ func (r *record) noteRequirements(cfg *config.Config) error {
 
 	wanted := map[string]time.Time{}
 	for _, cl := range cfg.Clusters {
-		for _, key := range requirementsOf(cl) {
-			wanted[key] = cmp.Or(r.Wanted[key], info.ModTime())
+		for _, keys := range requirementsOf(cl) {
+			for _, key := range keys {
+				wanted[key] = cmp.Or(r.Wanted[key], info.ModTime())
+			}
 		}
 	}
 
@@ -121,13 +123,18 @@ func (r *record) noteRequirements(cfg *config.Config) error {
 	return nil
 }
 
-// lastChange returns when the config last asked for something new in a cluster's backups, such as a further path or location for copies.
-// Only a backup from after that time contains all that the config asks for.
-func (r record) lastChange(cl config.Cluster) (last time.Time) {
-	for _, key := range requirementsOf(cl) {
-		if r.Wanted[key].After(last) {
-			last = r.Wanted[key]
+// lastChanges returns when the config last asked for something new in a cluster's backups, such as a further path or location for copies.
+// Only a backup from after that time contains all that the config asks for. The result has each host with a source, and "" for the cluster.
+func (r record) lastChanges(cl config.Cluster) map[string]time.Time {
+	changes := map[string]time.Time{}
+	for host, keys := range requirementsOf(cl) {
+		var last time.Time
+		for _, key := range keys {
+			if r.Wanted[key].After(last) {
+				last = r.Wanted[key]
+			}
 		}
+		changes[host] = last
 	}
-	return last
+	return changes
 }

@@ -24,6 +24,7 @@ import (
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/followup"
 	"alsbot/internal/text/printed"
+	"alsbot/internal/text/prose"
 	"alsbot/jobs"
 )
 
@@ -96,7 +97,7 @@ func (root Root) start(ctx context.Context, known []string) error {
 
 	bot := root.Connect(cfg)
 	for _, cl := range clustersWithBackups(cfg) {
-		err := root.backUpUnlessRebuilt(ctx, bot, cl, known, rec.lastChange(cl))
+		err := root.backUpUnlessRebuilt(ctx, bot, cl, known, rec.lastChanges(cl))
 		if errors.Is(err, ErrShown) {
 			shownErr = err
 		} else if err != nil {
@@ -234,8 +235,8 @@ func clustersWithBackups(cfg *config.Config) (clusters []config.Cluster) {
 }
 
 // backUpUnlessRebuilt backs up a cluster, unless one of the hosts in known lacks all the data of its earlier backups. Such a host was
-// rebuilt, and needs a restore first. changed is when the config last asked for something new in the cluster's backups.
-func (root Root) backUpUnlessRebuilt(ctx context.Context, bot Bot, cl config.Cluster, known []string, changed time.Time) error {
+// rebuilt, and needs a restore first. changed says by host when the config last asked for something new in its backups.
+func (root Root) backUpUnlessRebuilt(ctx context.Context, bot Bot, cl config.Cluster, known []string, changed map[string]time.Time) error {
 	restores, err := restoresForRebuiltHosts(ctx, bot, cl, known)
 	if err != nil || len(restores) > 0 {
 		return err
@@ -243,9 +244,9 @@ func (root Root) backUpUnlessRebuilt(ctx context.Context, bot Bot, cl config.Clu
 	return root.backUp(ctx, bot, cl, changed)
 }
 
-// backUp takes a backup of a cluster, and waits for its copies. It does nothing if each database and path already has a good backup with
-// all its copies, which isn't older than changed. That is when the config last asked for something new in these backups.
-func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed time.Time) error {
+// backUp backs up those hosts of a cluster that need it, and waits for the copies. changed says by host when the config last asked for
+// something new in its backups.
+func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed map[string]time.Time) error {
 	// An interrupted setup may have left a backup running. If that one fails, which gives ErrShown, a new backup follows below.
 	if err := followOpenBackups(ctx, bot, cl); err != nil && !errors.Is(err, ErrShown) {
 		return err
@@ -255,13 +256,19 @@ func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed
 	if err != nil {
 		return err
 	}
-	needsBackup := slices.ContainsFunc(backups, func(b Backup) bool { return !b.IsComplete() || b.At.Before(changed) })
-	if !needsBackup {
+	hosts, isWholeCluster := hostsToBackUp(backups, changed)
+	if len(hosts) == 0 && !isWholeCluster {
 		return nil
 	}
 
-	root.Show("\nBacking up @" + cl.Name + ".")
-	backupErr := bot.Do("backup @" + cl.Name)
+	what, command := "@"+cl.Name, "backup @"+cl.Name
+	if !isWholeCluster {
+		what = prose.NameOrCount(hosts, "host") + " of " + what
+		command += " --node " + strings.Join(hosts, ",")
+	}
+
+	root.Show("\nBacking up " + what + ".")
+	backupErr := bot.Do(command)
 	if backupErr != nil && !errors.Is(backupErr, ErrShown) {
 		return backupErr
 	}
@@ -271,6 +278,41 @@ func (root Root) backUp(ctx context.Context, bot Bot, cl config.Cluster, changed
 		return err
 	}
 	return backupErr
+}
+
+// hostsToBackUp returns the sorted hosts on which a database or a path lacks a good backup with all its copies, or has only one from before
+// the host's time in changed. If all hosts need a backup, or the cluster is backed up as a whole, it only sets isWholeCluster.
+func hostsToBackUp(backups []Backup, changed map[string]time.Time) (hosts []string, isWholeCluster bool) {
+	isNeeded := map[string]bool{}
+	var newest time.Time
+	for _, b := range backups {
+		isNeeded[b.Host] = isNeeded[b.Host] || !b.IsComplete() || b.At.Before(changed[b.Host])
+		if b.At.After(newest) {
+			newest = b.At
+		}
+	}
+
+	withSources := 0
+	for host, at := range changed {
+		if host == "" {
+			continue
+		}
+		withSources++
+
+		// A host that has only stacks shows no series before its first backup.
+		needsBackup, hasSeries := isNeeded[host]
+		isNew := !hasSeries && newest.Before(at)
+		if needsBackup || isNew {
+			hosts = append(hosts, host)
+		}
+	}
+
+	needsAllHosts := len(hosts) > 0 && len(hosts) == withSources
+	if isNeeded[""] || needsAllHosts {
+		return nil, true
+	}
+	slices.Sort(hosts)
+	return hosts, false
 }
 
 // latestRuns asks the service for the latest runs of a cluster, in a brief form, the newest first.

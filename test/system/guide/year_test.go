@@ -58,7 +58,8 @@ func TestSetupServesAnEditedConfigAllYear(t *testing.T) {
 	m := inUse(t, "web2", "web1", "web2")
 	edited := m.machine.Run("cat " + configFile)
 
-	m.script("alsbot setup web1 --yes", 0, `\+ .*name: web1`, "web1 joins @production", "Protected", "/srv on web1")
+	m.script("alsbot setup web1 --yes", 0, `\+ .*name: web1`, "web1 joins @production", "Backing up web1 of", "Protected",
+		"/srv on web1")
 	if old := m.machine.Run("cat " + configFile + ".old"); old != edited {
 		t.Errorf("the kept config is:\n%s", old)
 	}
