@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/backup"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
@@ -50,8 +51,11 @@ func parsed(commands model.Catalogue, text string) placed {
 func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 	command := parsed(e.commandsFor(ctx, ask, text), text)
 	command.isChosen = command.req.Cluster != ""
-	if len(e.cfg.Clusters) < 2 || grammar.NamedCluster(text) != "" {
+	if len(e.cfg.Clusters) < 2 {
 		return command
+	}
+	if grammar.NamedCluster(text) != "" {
+		return e.redirectRestore(ctx, ask, text, command)
 	}
 	if command.op.Builtin || reply.CoversAll(command.op) { // These commands need no cluster.
 		return command
@@ -92,7 +96,7 @@ func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 		case len(withHosts) > 0 && withHosts[0].onlyReads():
 			near = withHosts
 		case len(withHosts) > 0: // A change goes to a cluster of another channel only if the person presses a button.
-			return e.askWhich(ctx, ask.By, withHosts)
+			return e.askWhich(ctx, ask.By, withOrigin(withHosts, ofChannel))
 		case len(ofChannel) != 1 && areAllPlainHosts:
 			return withUnknownHost(visibleNear)
 		}
@@ -119,7 +123,7 @@ func (e *Engine) chooseAmongClusters(ctx context.Context, by runs.Principal, vis
 	case visible[0].err != nil:
 		return visible[0].placed // A form asks for the missing argument, and for the cluster.
 	case visible[0].takesGroup():
-		return e.withNamedService(ctx, visible).asReadOfAll()
+		return e.withoutStaging(e.withNamedService(ctx, visible)).asReadOfAll()
 	default:
 		return e.askWhich(ctx, by, visible)
 	}
@@ -228,6 +232,17 @@ func (e *Engine) withNamedService(ctx context.Context, candidates candidateList)
 	return candidates
 }
 
+// withoutStaging leaves the staging clusters out of a list of backups, unless there are no others. They have no backups on purpose.
+func (e *Engine) withoutStaging(candidates candidateList) candidateList {
+	others := candidates.where(func(c candidate) bool {
+		return c.op.Name != backup.List.Name || !configured.IsStaging(e.cfg, *c.cluster)
+	})
+	if len(others) == 0 {
+		return candidates
+	}
+	return others
+}
+
 // candidatesFor returns a candidate for each cluster that has the command of a text. A command that only lacks an argument counts.
 func (e *Engine) candidatesFor(text string) (candidates candidateList) {
 	type clusterKind struct{ isHosts, hasSources bool }
@@ -242,7 +257,10 @@ func (e *Engine) candidatesFor(text string) (candidates candidateList) {
 		}
 
 		isClusterCommand := command.op.Name != "" && !command.op.Builtin
-		if isClusterCommand && allowsCluster(command.op, cluster.Name) {
+		// A cluster without sources has a restore only for the data of another cluster, so the command has to point there.
+		pointsElsewhere := command.namesHosts() || command.req.Has(model.FlagFrom)
+		hasNothingToRestore := kind.isHosts && !kind.hasSources && command.op.NeedsSources && !pointsElsewhere
+		if isClusterCommand && !hasNothingToRestore && allowsCluster(command.op, cluster.Name) {
 			candidates = append(candidates, candidate{command, cluster})
 		}
 	}

@@ -32,6 +32,11 @@ func (e *Engine) askWhich(ctx context.Context, by runs.Principal, candidates can
 		candidates = candidates.where(func(c candidate) bool { return operated.Has(c.cluster.Name) })
 	}
 
+	// The cluster that a backup comes from isn't the one that is to get it.
+	if targets := candidates.where(func(c candidate) bool { return c.req.Flag(model.FlagFrom) != c.cluster.Name }); len(targets) > 0 {
+		candidates = targets
+	}
+
 	// In `os patch staging`, the argument is meant as the cluster.
 	isNamedByArgument := func(c candidate) bool { return slices.Equal(c.req.Args, []string{c.cluster.Name}) }
 	if i := slices.IndexFunc(candidates, isNamedByArgument); i >= 0 {

@@ -32,7 +32,11 @@ var listOnHosts = model.Operation{
 // judgeListOfHosts returns the answer to `backups` on plain hosts: a table of the backups with their hosts, a summary, and warnings.
 // A series is all backups of one thing, such as one database on one host.
 func judgeListOfHosts(r model.Request, c model.Cluster, _ model.Plan, rs model.Results) model.Verdict {
-	if len(archives.Listed(c)) == 0 {
+	hasBackups := len(archives.Listed(c)) > 0
+	if !hasBackups && c.IsStaging {
+		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "A cluster for staging needs no backups."}
+	}
+	if !hasBackups {
 		return model.Verdict{Outcome: model.Succeeded, Whole: true, Summary: "@" + c.Name + " has no backups yet.",
 			Next: archives.TakeOneOnHosts(c).And(recoveryAdvice(c))}
 	}

@@ -12,8 +12,8 @@ import (
 	"alsbot/internal/model/source"
 )
 
-// defaultSourceDirectory is where hosts keep the backups of their sources, unless backup.directory is set.
-const defaultSourceDirectory = "/var/backups/alsbot"
+// DefaultSourceDirectory is where hosts keep the backups of their sources, unless backup.directory is set.
+const DefaultSourceDirectory = "/var/backups/alsbot"
 
 // Source is one entry of backup.sources. Exactly one of its first five keys is set. Each key also takes one value without a list.
 type Source struct {
@@ -87,7 +87,7 @@ func (r *report) completeSources(c *Config) {
 			backup.Sources = nil
 		}
 		if len(backup.Sources) > 0 {
-			backup.Directory = cmp.Or(backup.Directory, defaultSourceDirectory)
+			backup.Directory = cmp.Or(backup.Directory, DefaultSourceDirectory)
 		}
 	}
 }

@@ -60,6 +60,10 @@ type Cluster struct {
 	MaxPause time.Duration `json:"max_pause,omitempty"`
 	// Secrets contains alsbot's own secrets, which stay out of every backup of files.
 	Secrets source.Secrets `json:"-"`
+	// IsStaging is true if the cluster only tests updates for others, and so has no backups on purpose. It is set like Sources.
+	IsStaging bool `json:"is_staging,omitempty"`
+	// Origins contains the other clusters of plain hosts whose backups a restore's `latest` may mean, if the requester operates them.
+	Origins []Cluster `json:"-"`
 	// Unprotected contains the hosts whose backup failed earlier in the run's night. A disruptive run leaves them out.
 	Unprotected []string `json:"-"`
 	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. Only os.reboot_self lets a node with that ID reboot.

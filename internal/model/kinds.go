@@ -88,6 +88,24 @@ func (c Catalogue) WithoutSources() Catalogue {
 	return remaining
 }
 
+// WithoutOwnSources returns the catalogue for plain hosts that have no backup.sources, although other clusters of the config may.
+// Unlike WithoutSources, it keeps the restore, which can bring the backup of another cluster.
+func (c Catalogue) WithoutOwnSources() Catalogue {
+	remaining := c.WithoutSources()
+	for _, op := range c {
+		if op.NeedsSources && !op.NeedsOwnSources() {
+			remaining = append(slices.Clip(remaining), op)
+		}
+	}
+	return remaining
+}
+
+// NeedsOwnSources reports whether a cluster of plain hosts has the operation only if that cluster itself has backup.sources.
+func (op Operation) NeedsOwnSources() bool {
+	takesBackupsOfOthers := op.AnyCluster && op.Kinds == OnHosts
+	return op.NeedsSources && !takesBackupsOfOthers
+}
+
 // OnHostsAs returns op with its HostsCommand set: on plain hosts, the name of op stands for that command.
 func OnHostsAs(command string, op Operation) Operation {
 	op.HostsCommand = command

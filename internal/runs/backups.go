@@ -244,6 +244,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, offset time.Duration) error {
 	b.Scheduled = r.By.Source == FromSchedule
 	if b.File != "" {
 		b.Of = r.ID
+		b.Selective = archives.IsSelective(r.Request)
 		b.Contents = strings.Join(r.Request.Args, " ")
 	}
 

@@ -131,13 +131,13 @@ func (p *Planner) addForeignBackups(ctx context.Context, op model.Operation, r r
 		return err
 	}
 
-	if len(foreign) == 1 && foreign[0].Source != nil { // A database is restored together with the accounts of its server.
+	if len(foreign) == 1 && foreign[0].Source != nil { // A stack is restored with its databases, and a database with its accounts.
 		err := p.Store.View(ctx, func(tx store.Tx) error {
 			ofSameCluster, err := runs.Backups(tx, foreign[0].Cluster)
 			if err != nil {
 				return err
 			}
-			foreign = append(foreign, hostbackup.AccountsOf(ofSameCluster, foreign[0])...)
+			foreign = append(foreign, hostbackup.LoadedWith(ofSameCluster, foreign[0])...)
 			return nil
 		})
 		if err != nil {

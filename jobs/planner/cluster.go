@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -73,6 +74,7 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 
 	if op.Archives {
 		cluster.Sources = configured.Sources(c)
+		cluster.IsStaging = c.IsHosts() && configured.IsStaging(p.Config, c)
 		cluster.Ignore, cluster.MaxPause = c.Backup.Ignore, c.Backup.MaxPause
 		cluster.Recipients = c.Backup.AgeRecipients
 		cluster.Secrets = configured.Secrets(p.Config)
@@ -90,6 +92,9 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 	addForeignDrains(op, &cluster)
 
 	if op.AnyCluster { // The request may name a backup of another cluster.
+		if err := p.addOrigins(ctx, op, r, &cluster); err != nil {
+			return cluster, err
+		}
 		if err := p.addForeignBackups(ctx, op, r, &cluster.History); err != nil {
 			return cluster, err
 		}
@@ -136,6 +141,9 @@ func (p *Planner) clusterFromConfig(op model.Operation, r runs.Run, c config.Clu
 
 	if c.IsHosts() {
 		cluster.Kato = ""
+	}
+	if c.IsHosts() && op.NeedsSources { // A cluster without sources needs the directory too, to restore another cluster's backup.
+		cluster.BackupDir = cmp.Or(cluster.BackupDir, config.DefaultSourceDirectory)
 	}
 	return cluster
 }

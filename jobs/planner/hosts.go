@@ -147,7 +147,7 @@ func takesFlag(op model.Operation, name string) bool {
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
 func RequireOperation(op model.Operation, c config.Cluster) error {
 	// Some operations need backup.sources, which lists what to back up on plain hosts.
-	lacksSources := op.NeedsSources && c.IsHosts() && !configured.HaveSources(c)
+	lacksSources := op.NeedsOwnSources() && c.IsHosts() && !configured.HaveSources(c)
 	allowsCluster := len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)
 	if op.AvailableOn(configured.Kind(c)) && !lacksSources && allowsCluster {
 		return nil

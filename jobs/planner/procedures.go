@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
@@ -11,6 +12,11 @@ import (
 // HookApplies reports whether a hook from the config is meant for a cluster. Some operations have two meanings: `restart` restarts
 // roles on ALS, and a service on plain hosts. If a hook around such an operation includes an ALS cluster, it applies only to ALS clusters.
 func HookApplies(cfg *config.Config, h config.Hook, c config.Cluster) bool {
+	// A hook around the restores of all clusters may name hosts that a cluster without sources, such as staging, doesn't have.
+	isForAllRestores := h.Around == archives.RestoreSource && len(h.Clusters) == 0
+	if isForAllRestores && !configured.HaveSources(c) && h.Misfit(c) != "" {
+		return false
+	}
 	return h.AppliesTo(c.Name) && !MeansRoles(cfg, h.Around, c, h.AppliesTo)
 }
 

@@ -14,7 +14,7 @@ func CommandsOn(cfg *config.Config, commands model.Catalogue, cluster string) mo
 	case !isKnown:
 		return commands
 	case c.IsHosts() && !configured.HaveSources(c):
-		return commands.WithoutSources().For(model.HostsCluster)
+		return commands.WithoutOwnSources().For(model.HostsCluster)
 	case c.IsHosts():
 		return commands.For(model.HostsCluster)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/config"
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/gate"
@@ -69,7 +70,8 @@ func (p Rules) TakesOneAtATime(r runs.Run) bool {
 	return i >= 0 && p.Config.Schedules[i].TakesOneAtATime()
 }
 
-// BackupAt returns the first schedule that takes a backup of a cluster at exactly a time. It ignores schedules with mistakes.
+// BackupAt returns the first schedule that takes a backup of a cluster at exactly a time. It ignores schedules with mistakes,
+// and those that take only what --of names.
 func (p Rules) BackupAt(cluster string, at time.Time) (s config.Schedule, found bool) {
 	for _, sched := range p.Config.Schedules {
 		if sched.Cluster != cluster {
@@ -77,7 +79,7 @@ func (p Rules) BackupAt(cluster string, at time.Time) (s config.Schedule, found 
 		}
 
 		r, err := ScheduledRun(p.Config, p.Commands, sched)
-		if err != nil || r.Request.Dry || !p.TakesBackup(r) {
+		if err != nil || r.Request.Dry || !p.TakesBackup(r) || archives.IsSelective(r.Request) {
 			continue
 		}
 		times, err := timetable.Parse(sched.Cron, sched.Timezone)

@@ -118,6 +118,9 @@ func TestWhichBackupReplacesOneThatHasFailedInItsNight(t *testing.T) {
 		{"backup --node web1 @web", "backup --skip role:web @web", false},
 		{"backup @web", "backup --node web1 @web", false},
 		{"backup @web", "backup --skip db1 @web", false},
+		{"backup @web", "backup --of shop @web", false},
+		{"backup --of shop @web", "backup --of wiki @web", false},
+		{"backup --of shop @web", "backup @web", true},
 	} {
 		failed, later := plannedRun(t, "failed", c.failed), plannedRun(t, "later", c.later)
 		failed.State, failed.Ended = runs.Failed, night

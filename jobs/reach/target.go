@@ -13,13 +13,14 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/backups"
 )
 
 // Target returns how a node of a cluster is reached. It finds the cluster in the config, and calls the function Target.
 // The node may be a host of another cluster, in the form host@cluster that model.OfCluster gives it.
 func (p *Prober) Target(cluster model.Cluster, node string) (executor.Target, error) {
 	host, otherCluster, isOfOtherCluster := strings.Cut(node, "@")
-	if isOfOtherCluster && runsStepsOn(cluster.Roll, node) {
+	if isOfOtherCluster && mayLeaveCluster(cluster, node) {
 		cluster = model.Cluster{Name: otherCluster}
 		node = host
 	}
@@ -31,7 +32,14 @@ func (p *Prober) Target(cluster model.Cluster, node string) (executor.Target, er
 	return Target(c, cluster.Nodes, node)
 }
 
-// runsStepsOn reports whether the config has chosen a host for steps of a roll. No other name may lead to another cluster.
+// mayLeaveCluster reports whether a step may go to a host of another cluster. The config must have chosen that host for steps of a roll,
+// or the host must have made a backup that the run may use, which needs an operator there. No other name may lead to another cluster.
+func mayLeaveCluster(cluster model.Cluster, host string) bool {
+	isFromHost := func(a backups.Archive) bool { return model.OfCluster(a.Node, a.Cluster) == host }
+	return runsStepsOn(cluster.Roll, host) || slices.ContainsFunc(cluster.History.Archives, isFromHost)
+}
+
+// runsStepsOn reports whether the config has chosen a host for steps of a roll.
 func runsStepsOn(roll model.Roll, host string) bool {
 	tasks := slices.Concat(roll.Drain, roll.Healthy, roll.Undrain)
 	return slices.ContainsFunc(tasks, func(t model.Task) bool { return t.On == host })

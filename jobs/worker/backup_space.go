@@ -19,7 +19,8 @@ func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Resu
 	c, isConfigured := w.Config.Cluster(r.Request.Cluster)
 	files := recurringFiles(r, *v)
 	tookBackups := len(files) > 0 && v.Outcome == model.Succeeded
-	if !isConfigured || !tookBackups {
+	// A backup with --of has only a part of the files that the forecast needs.
+	if !isConfigured || !tookBackups || archives.IsSelective(r.Request) {
 		return nil
 	}
 

@@ -14,7 +14,8 @@ import (
 // findUnprotectedData searches a cluster's hosts for data without a backup, at the end of `backups` and of a scheduled backup of all
 // hosts. It skips the hosts that were unreachable for the run.
 func (w *Worker) findUnprotectedData(ctx, probing context.Context, r runs.Run, results model.Results) error {
-	isNightly := r.By.Source == runs.FromSchedule && r.Request.Operation == archives.TakeSources && !r.Request.Has(model.FlagNode)
+	takesAll := r.Request.Operation == archives.TakeSources && !r.Request.Has(model.FlagNode) && !archives.IsSelective(r.Request)
+	isNightly := r.By.Source == runs.FromSchedule && takesAll
 	if !isNightly && !backup.ShowsSeries(r.Request, r.Cluster) {
 		return nil
 	}

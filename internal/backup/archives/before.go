@@ -79,6 +79,10 @@ func TakenBefore(r model.Request, c model.Cluster, candidates []backups.Archive)
 
 // withoutBefore returns a request that names its backup, without --before. It refuses the request if the two contradict each other.
 func withoutBefore(r model.Request, c model.Cluster, before time.Time) (model.Request, error) {
+	for _, origin := range c.Origins { // With --from, the backup belongs to another cluster.
+		c.History.Archives = slices.Concat(c.History.Archives, origin.History.Archives)
+	}
+
 	named, err := Recorded(c, r.Arg(0))
 	if err != nil {
 		return r, model.Refuse(model.Advise("Write latest in the place of %s, or leave --before out.", model.Code(r.Arg(0))),

@@ -257,7 +257,12 @@ func DeliveryVerdict(c model.Cluster, archive backups.Archive, p model.Plan, rs 
 	}
 
 	v.Outcome = model.Failed
-	v.Summary, v.Next = describeFailedDelivery(c, p, rs, result, problems)
+	v.Summary, v.Next = describeFailedDelivery(archive.Cluster, p, rs, result, problems)
+	// The file had to come from a host of another cluster.
+	if archive.Source != nil && archive.Cluster != c.Name && len(archive.GoodCopies()) == 0 {
+		v.Next = model.Advise("Backup %s has no copy, so alsbot has to read its file on %s. "+
+			"With backup.fetch in that cluster, later backups don't depend on their host.", archive.Run, HostOf(c, archive)).And(v.Next)
+	}
 	return v
 }
 
@@ -288,8 +293,8 @@ func badSources(c model.Cluster, archive backups.Archive, loads []*model.Load,
 }
 
 // describeFailedDelivery says why a backup didn't reach its node, and what to do. result is that of the step that transfers the backup,
-// and problems describes the sources that the step found altered or missing.
-func describeFailedDelivery(c model.Cluster, p model.Plan, rs model.Results, result model.Result,
+// and problems describes the sources that the step found altered or missing. owner is the backup's cluster.
+func describeFailedDelivery(owner string, p model.Plan, rs model.Results, result model.Result,
 	problems []string) (summary string, next model.Advice) {
 	seen := model.KeyValues(result.Output)
 
@@ -299,7 +304,7 @@ func describeFailedDelivery(c model.Cluster, p model.Plan, rs model.Results, res
 		return "The backup wasn't copied: " + prose.List(reasons) + ".", model.Advise("%s.", printed.Printable(seen["thaw"], 900))
 	}
 
-	seeOthers := model.Advise("To see other backups, type %s.", c.Command("backups"))
+	seeOthers := model.Advise("To see other backups, type %s.", model.Cluster{Name: owner}.Command("backups"))
 	if len(problems) > 0 {
 		leftover := ", and a partial copy may be left on the node"
 		if clean, ran := rs.Of(model.StepClean, ""); ran && clean.OK() {

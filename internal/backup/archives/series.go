@@ -45,19 +45,39 @@ func FilesOf(c model.Cluster, run string) []backups.Archive {
 	return Listed(c)
 }
 
-// LastRound returns the records of each host's most recent backup run, failed ones included, the oldest first. It covers only the
-// databases and folders of backup.sources. A run records all of those on its hosts, so one that is missing here is no longer backed up.
+// IsSelective reports whether a request is for a backup that takes only the database, folder or stack that --of names.
+func IsSelective(r model.Request) bool { return r.Operation == TakeSources && r.Has(FlagOf) }
+
+// LastRound returns the records of each host's most recent full backup run, failed ones included, the oldest first. It covers only the
+// databases and folders of backup.sources. A full run records all of those on its hosts, so one that is missing here is no longer backed
+// up. A later backup with --of takes the place of its own series only.
 func LastRound(records []backups.Archive) (round []backups.Archive) {
 	newestByHost := map[string]backups.Archive{}
+	newestSelective := map[string]backups.Archive{} // by series
 	for _, archive := range records {
-		if archive.Source != nil && archive.At.After(newestByHost[archive.Node].At) {
+		switch {
+		case archive.Source == nil:
+		case archive.Selective && archive.At.After(newestSelective[archive.Series()].At):
+			newestSelective[archive.Series()] = archive
+		case !archive.Selective && archive.At.After(newestByHost[archive.Node].At):
 			newestByHost[archive.Node] = archive
+		}
+	}
+
+	for series, archive := range newestSelective {
+		if archive.At.After(newestByHost[archive.Node].At) {
+			round = append(round, archive)
+		} else {
+			delete(newestSelective, series)
 		}
 	}
 
 	for _, archive := range records {
 		// Of is the ID of the run that made the file.
-		if archive.Source != nil && archive.Of == newestByHost[archive.Node].Of {
+		if archive.Source == nil || archive.Selective || archive.Of != newestByHost[archive.Node].Of {
+			continue
+		}
+		if _, isReplaced := newestSelective[archive.Series()]; !isReplaced {
 			round = append(round, archive)
 		}
 	}

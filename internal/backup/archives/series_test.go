@@ -1,7 +1,9 @@
 package archives_test
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/model/backups"
@@ -39,6 +41,32 @@ func TestTheExactNameOfASeriesWins(t *testing.T) {
 		}
 		if prose.JoinAll(got) != want {
 			t.Errorf("%s chooses %v, want %s", name, got, want)
+		}
+	}
+}
+
+func TestABackupWithOfReplacesOnlyItsSeriesInTheLastRound(t *testing.T) {
+	// Each record is written as its run and its database. The runs in lower case have --of.
+	for records, want := range map[string]string{
+		"A:shop A:wiki b:shop":        "A:wiki, b:shop",
+		"A:shop A:wiki b:shop c:shop": "A:wiki, c:shop",
+		"A:shop b:new":                "A:shop, b:new",
+		"A:shop b:dropped C:shop":     "C:shop",
+		"a:shop b:wiki":               "a:shop, b:wiki",
+	} {
+		var all []backups.Archive
+		for i, word := range strings.Fields(records) {
+			run, database, _ := strings.Cut(word, ":")
+			all = append(all, backups.Archive{Run: word, Of: run, File: database, Source: &source.Part{Database: database}, Node: "db1",
+				Selective: run == strings.ToLower(run), At: time.Unix(int64(i), 0)})
+		}
+
+		var got []string
+		for _, a := range archives.LastRound(all) {
+			got = append(got, a.Run)
+		}
+		if prose.JoinAll(got) != want {
+			t.Errorf("the last round of %s is %v, want %s", records, got, want)
 		}
 	}
 }

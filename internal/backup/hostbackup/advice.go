@@ -24,11 +24,16 @@ func withExtraFlag(r model.Request, c model.Cluster, flag, value string, without
 
 // withFlag returns a request's command with one more flag. The value of a switch is "".
 func withFlag(r model.Request, flag, value string) model.Typed {
+	return model.Typed(copyWithFlag(r, flag, value).Command())
+}
+
+// copyWithFlag returns a copy of a request in which a flag has a value.
+func copyWithFlag(r model.Request, flag, value string) model.Request {
 	flags := map[string][]string{}
 	maps.Copy(flags, r.Flags)
 	flags[flag] = []string{value}
 	r.Flags = flags
-	return model.Typed(r.Command())
+	return r
 }
 
 // undoCommand returns the command that puts back what a request's run replaced.

@@ -42,6 +42,10 @@ type listing struct {
 	remarks     model.Findings
 	// leftByRestores contains the databases that restores left behind.
 	leftByRestores []string
+	// unwanted contains the names of the series that --of leaves out.
+	unwanted map[string]bool
+	// serverOfRemark contains, by its text, the server of each remark that concerns all databases of one server.
+	serverOfRemark map[string]source.Part
 
 	last     []source.Part     // last contains the series of the host's last backup.
 	verified []backups.Archive // verified contains the host's verified backups, the newest first.
@@ -51,7 +55,7 @@ type listing struct {
 // Each entry is a series, which gets one file per run: a database, a server's accounts, a list of paths, or a Compose stack.
 // A series that can't be saved has a blocker, which says why. recorded contains the host's backups, the newest first.
 func listSeries(c model.Cluster, h host, recorded []backups.Archive) *listing {
-	l := &listing{host: h, excluded: map[string][]string{}, skipsShares: map[string]bool{}}
+	l := &listing{host: h, excluded: map[string][]string{}, skipsShares: map[string]bool{}, serverOfRemark: map[string]source.Part{}}
 	for _, a := range recorded {
 		if a.Source != nil && a.Verdict == backups.Verified {
 			l.verified = append(l.verified, a)
@@ -236,12 +240,16 @@ func (l *listing) addServer(s source.Source, srv server) {
 	takesAll := len(s.Names) == 0
 	needsAccounts := takesAll
 
+	earlierRemarks := len(l.remarks)
 	if srv.isUntested() {
 		l.remark(findingUntested, "%s runs %s, and alsbot is tested with %s %s. Rehearse its backups", l.host.host, srv.product(),
 			srv.Kind.Title(), prose.Series(srv.Kind.Traits().Tested))
 	}
 	if srv.login.isLimited {
 		l.remarkOnLogin(srv)
+	}
+	for _, remark := range l.remarks[earlierRemarks:] {
+		l.serverOfRemark[remark.Text] = srv.Part
 	}
 
 	hidden := srv.hiddenDatabases()

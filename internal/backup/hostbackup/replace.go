@@ -233,6 +233,10 @@ func (rp *replacer) databaseFor(a backups.Archive) (source.Part, blocker) {
 
 // absentContainer returns the blocker of a volume or a database whose container doesn't exist.
 func (rp *replacer) absentContainer() blocker {
+	if rp.what.backup.Cluster != rp.cluster.Name {
+		return blocker{"its container doesn't exist", model.Advise("First start the stack %s there, with the same services.",
+			rp.what.backup.Source.Stack)}
+	}
 	return blocker{"its container doesn't exist", model.Advise("Start the stack first. If it is gone, type %s.",
 		RestoreMissing(rp.cluster.Name, rp.expectedData.host))}
 }
@@ -563,9 +567,10 @@ func (rp *replacer) brief(r model.Request) {
 	p.Findings.Add(archives.WarnIfUnverified(a)...)
 	isNewHost := !rp.isOriginalHost() || isAdopted(a)
 	warnOfSnapshot(p, a, isNewHost, isInPlace)
+	warnOfForeignKeys(p, c, a, rp.expectedData.host)
 	// A backup can lack folders that earlier ones have. That matters unless only one folder is replaced.
 	if lost, hasLosses := a.Notes.Of(source.Departed); hasLosses && rp.what.only == "" {
 		addOnce(p, model.Finding{Level: model.Warn, Key: findingGap, Text: "Backup " + a.Run + ": " + lost.String(),
-			Fix: model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node))})
+			Fix: adviseMissing("To put that back, type %s.", c, a)})
 	}
 }

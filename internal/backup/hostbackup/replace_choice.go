@@ -171,24 +171,30 @@ func placeAt(sorted []source.Subtree, typed string) (source.Subtree, bool) {
 // Empty dumps are left out. It refuses the request if any other of those dumps can't be used.
 func (rep *replacement) chooseDatabases(c model.Cluster) error {
 	stack := rep.backup
-	for _, server := range stack.Source.Layout.Project.Servers {
-		for _, a := range c.History.Archives {
-			isDumpOfServer := a.Source != nil && a.Source.Container() == server.Container && a.Source.Database != ""
-			isOfSameRun := a.Of == stack.Of && a.Node == stack.Node && a.Cluster == stack.Cluster
-			if !isDumpOfServer || !isOfSameRun || isEmpty(a) {
-				continue
-			}
-
-			if !archives.IsUsable(a) {
-				return model.Refuse(model.Advise("Choose another backup, or replace one folder with --of PATH.").And(archives.SeeBackups(c)),
-					"the night of backup %s has no usable backup of %s", stack.Run, a.File)
-			}
-			rep.databases = append(rep.databases, a)
+	for _, a := range dumpsOfStack(c.History.Archives, stack) {
+		if !archives.IsUsable(a) {
+			return model.Refuse(model.Advise("Choose another backup, or replace one folder with --of PATH.").And(archives.SeeBackups(c)),
+				"the night of backup %s has no usable backup of %s", stack.Run, a.File)
 		}
+		rep.databases = append(rep.databases, a)
 	}
 
 	rep.chooseServers(stack)
 	return nil
+}
+
+// dumpsOfStack returns the records of the dumps that were taken in the same run as the files of a Compose stack, apart from empty dumps.
+func dumpsOfStack(recorded []backups.Archive, stack backups.Archive) (dumps []backups.Archive) {
+	for _, server := range stack.Source.Layout.Project.Servers {
+		for _, a := range recorded {
+			isDumpOfServer := a.Source != nil && a.Source.Container() == server.Container && a.Source.Database != ""
+			isOfSameRun := a.Of == stack.Of && a.Node == stack.Node && a.Cluster == stack.Cluster
+			if isDumpOfServer && isOfSameRun && !isEmpty(a) {
+				dumps = append(dumps, a)
+			}
+		}
+	}
+	return dumps
 }
 
 // leftOutPatterns returns the patterns of the files that an archive doesn't contain. Version 1.6.0 didn't record those patterns,

@@ -84,7 +84,8 @@ const noPrune = "keep"
 // checkAndForget returns the step that checks a restic repository after a backup, and forgets the snapshots that retention dropped.
 // It also prunes the repository when that is due. newSnapshots is how many snapshots the run should take. The script prunes only if the run
 // took them all, because a prune removes the data of an unfinished snapshot.
-func (r repository) checkAndForget(c model.Cluster, newSnapshots int) model.Step {
+// For the same reason, a backup with --of (isSelective) never prunes.
+func (r repository) checkAndForget(c model.Cluster, newSnapshots int, isSelective bool) model.Step {
 	var toForget []string
 	for _, a := range slices.Backward(archives.Dropped(c, r.host)) {
 		toForget = append(toForget, archives.SnapshotOf(a).ID)
@@ -93,7 +94,9 @@ func (r repository) checkAndForget(c model.Cluster, newSnapshots int) model.Step
 
 	snapshots := archives.SnapshotsOf(c, r.host)
 	prune := noPrune
-	if pruneAt := lastSnapshot(snapshots).PruneAt; !pruneAt.IsZero() && c.PlannedAt().After(pruneAt) {
+	pruneAt := lastSnapshot(snapshots).PruneAt
+	isPruneDue := !pruneAt.IsZero() && c.PlannedAt().After(pruneAt)
+	if isPruneDue && !isSelective {
 		prune = strconv.Itoa(newSnapshots)
 	}
 
@@ -521,8 +524,8 @@ func warnOfLeftSnapshots(p *model.Plan, c model.Cluster, host string, recorded [
 	}
 
 	newestSnapshot := recorded[i]
-	isFromLastRun := newestSnapshot.Of == recorded[0].Of
-	if isFromLastRun {
+	isLaterFullBackup := func(a backups.Archive) bool { return a.Of != newestSnapshot.Of && !a.Selective }
+	if !slices.ContainsFunc(recorded[:i], isLaterFullBackup) {
 		p.Findings.Warn(host+" has no incremental source now, so alsbot no longer checks or forgets its snapshots in "+
 			repositoryOf(newestSnapshot).address, model.Advise("Remove them with restic when you no longer need them."))
 	}

@@ -35,6 +35,8 @@ var Restore = model.Operation{
 	Summary: "restore a database, a stack, a folder, a file, or all that a host lacks",
 	Listing: model.HelpListing{Topic: model.TopicBackup, Rank: 35, Text: "on a host"},
 	Detail: "The backup goes to the host that made it, unless --node names another. If its file isn't there, alsbot brings a copy.\n" +
+		"With --from, `latest` is the backup of another cluster, as to bring production's data to staging. " +
+		"You must be an operator of both clusters. The other cluster isn't changed.\n" +
 		restoreCaution + "\n" +
 		"Missing roles or users are created. Existing ones keep their passwords.\n" +
 		"To get single tables back, use --beside. It loads the database as `NAME_beside_alsbot_RUN`, and replaces nothing. " +
@@ -65,13 +67,14 @@ var Restore = model.Operation{
 		{Name: flagMissing, Label: "missing: put back all that the host lacks", Help: "with `latest`, put back all that is absent or empty"},
 		{Name: flagReplace, Label: "replace: put the stack or folder in place", Help: "put a stack or a folder in the place of the live one"},
 		serverFlag,
+		fromFlag,
 		{Name: flagUndo, Kind: model.KindRun, Label: "Restore to undo", Help: "put back the data that this run has replaced with the backup"},
 	},
-	Checks: checksOfRestore,
-	Plan:   planRestore,
+	Checks: checksWithOrigin,
+	Plan:   planWithOrigin,
 	Judge:  judgeRestore,
 
-	ChooseLatest: chooseLatest,
+	ChooseLatest: chooseLatestOfAnyCluster,
 	// Whatever --missing put back is complete, and all else still counts as missing. So those steps leave no partial change.
 	LeavesPartialChange: func(s model.Step) bool { return !strings.HasPrefix(s.Key, keyOfEntry) },
 }
@@ -128,7 +131,7 @@ func warnOfNote(p *model.Plan, a backups.Archive, n source.Note, isLive bool, fi
 // beside the live one on its own host, and Destroy for any other restore. On another host or in another container, the dump's SQL would run
 // with the rights of a superuser that it didn't have before, and other people could read the file.
 func effectOfRestore(r model.Request) model.Effect {
-	if r.Has(flagMissing) || r.Has(flagReplace) {
+	if r.Has(flagMissing) || r.Has(flagReplace) || r.Has(model.FlagFrom) {
 		return model.Destroy
 	}
 	if searchesAll(r) { // This is `latest --file`, where --node only chooses whose backups are searched.
@@ -171,6 +174,10 @@ func WithoutOwnHost(op model.Operation, r model.Request, c model.Cluster) (_ mod
 // checksOfRestore returns the read-only commands that inspect the host before a restore is planned.
 // It refuses the flags that make no sense for the request's backup.
 func checksOfRestore(r model.Request, c model.Cluster) ([]model.Step, error) {
+	if err := checkFrom(r, c); err != nil {
+		return nil, err
+	}
+
 	if r.Has(flagMissing) {
 		return checksOfMissing(r, c)
 	}

@@ -94,7 +94,7 @@ func (t *target) warnOfBackup(p *model.Plan, r model.Request, c model.Cluster) {
 	}
 	// Folders that earlier backups contain were gone or empty by the time of this one.
 	if lost, hasLosses := a.Notes.Of(source.Departed); hasLosses {
-		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), model.Advise("To put that back, type %s.", RestoreMissing(a.Cluster, a.Node)))
+		p.Findings.Warn("Backup "+a.Run+": "+lost.String(), adviseMissing("To put that back, type %s.", c, a))
 	}
 
 	isLive := a.Source.Kind.HasServers() && !r.Has(flagBeside)

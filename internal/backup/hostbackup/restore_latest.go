@@ -136,6 +136,10 @@ func refuseAmbiguous(r model.Request, c model.Cluster, candidates []backups.Arch
 	slices.SortFunc(candidates, func(a, b backups.Archive) int {
 		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.File, b.File))
 	})
+	if r.Has(model.FlagFrom) { // --node then names the host that gets the data, and can't choose.
+		next := model.Advise("Choose with --of NAME, or write an ID in the place of latest: %s.", archives.Choices(c, candidates))
+		return model.Refuse(next.NeedingOtherWords(), "`latest` could mean %d different backups", len(candidates))
+	}
 	if hosts := hostsToChoose(c, candidates); hosts != nil && !r.Has(model.FlagNode) {
 		return model.Refuse(chooseHost(r, c, hosts), "%d hosts have a backup of %s", len(hosts), candidates[0].File)
 	}

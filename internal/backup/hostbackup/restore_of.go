@@ -39,7 +39,7 @@ func (t *target) requirePath(p *model.Plan, r model.Request, c model.Cluster) ([
 			return nil, model.Refuse(restoreLess, "%s is only a part of %s, and --of would unpack all of it", source.Quoted(file),
 				t.backup.File)
 		}
-		restoreLess = restoreLess.And(model.Advise("If the files are lost, type %s.", RestoreMissing(t.backup.Cluster, t.backup.Node)))
+		restoreLess = restoreLess.And(adviseMissing("If the files are lost, type %s.", c, t.backup))
 	}
 
 	for i, finding := range p.Findings {

@@ -28,6 +28,8 @@ var Take = model.Operation{
 		"and the files of each stack.\n" +
 		"A host writes each file under a temporary name, reads it back in full, and then names it. " +
 		"Hosts work at the same time. One failure doesn't stop the other files, and fails the run.\n" +
+		"--of takes one database, folder or stack, as before a deploy. A stack comes with its databases. " +
+		"Such a backup never takes the place of a full one in retention.\n" +
 		"The files of an incremental source go to restic. The run then checks that repository, and applies retention to it.\n" +
 		"A file that lacks data, such as a table or the target of a link, is incomplete. The run then ends as unconfirmed.\n" +
 		"A file is suspect if it is much smaller than usual, if it has no tables or files where some are expected, " +
@@ -35,10 +37,11 @@ var Take = model.Operation{
 	Proof:   "every file can be read to its end, and none is suspect or incomplete.",
 	Example: "backups take @web",
 	Asks:    "Back up {target}",
-	Flags:   model.HostsFlags(),
-	Checks:  checksOfTake,
-	Plan:    planTake,
-	Judge:   judgeTake,
+	Flags: append(model.HostsFlags(), model.Flag{Name: archives.FlagOf, Kind: model.KindListed, Label: "Only this database, folder or stack",
+		Help: "only this database, folder or stack"}),
+	Checks: checksOfTake,
+	Plan:   planTake,
+	Judge:  judgeTake,
 
 	LeavesPartialChange: model.NoStep, AlignPlan: withFreshSteps, Shows: model.FixedShows("backups"),
 }
@@ -186,17 +189,32 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	p.Facts = []model.Fact{sourcesFact(c), {Key: "to", Name: "to", Value: c.BackupDir}}
 	byNode := rs.ByNode()
 	recorded := backupsByHost(c)
+	var listings []*listing
+	for _, name := range hosts {
+		listings = append(listings, listSeries(c, readHost(c, name, byNode[name]), recorded[name]))
+	}
+
+	isSelective := archives.IsSelective(r)
+	if isSelective {
+		chosen, err := chooseSubject(r, c, listings)
+		if err != nil {
+			return p, err
+		}
+		p.Brief.Extent = "Only " + chosen.name + "."
+	}
+
 	orphans := orphansOf(c)
 	var checks []model.Step
-
-	for _, name := range hosts {
-		hostListing := listSeries(c, readHost(c, name, byNode[name]), recorded[name])
+	for _, hostListing := range listings {
+		name := hostListing.hostRun.host
 		hostListing.addTo(&p, c, orphans)
 		if newSnapshots := hostListing.countSnapshots(); newSnapshots > 0 {
 			repo, _ := repositoryOn(c, name)
-			checks = append(checks, repo.checkAndForget(c, newSnapshots))
+			checks = append(checks, repo.checkAndForget(c, newSnapshots, isSelective))
 		}
-		warnOfLeftSnapshots(&p, c, name, recorded[name])
+		if !isSelective {
+			warnOfLeftSnapshots(&p, c, name, recorded[name])
+		}
 	}
 
 	p.Steps = withChecks(p.Steps, c, checks)
@@ -264,17 +282,22 @@ func (l *listing) addTo(p *model.Plan, c model.Cluster, orphans []backups.Archiv
 	var steps []model.Step
 	var parts []source.Part
 	for i := range l.series {
-		if work := &l.series[i]; work.Blocker == "" {
+		work := &l.series[i]
+		if l.unwanted[work.Part.Name()] {
+			continue
+		}
+
+		if work.Blocker == "" {
 			steps = append(steps, l.planSeries(work, c, orphans))
 			parts = append(parts, work.Part)
 		}
+		p.Series = append(p.Series, *work)
 	}
 
 	if len(steps) > 0 {
 		p.Steps = append(p.Steps, l.lane(l.prepare(l.sharedMarks(c)...), steps, parts...)...)
 	}
 
-	p.Series = append(p.Series, l.series...)
 	p.Findings.Add(l.remarks...)
 }
 

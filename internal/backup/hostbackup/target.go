@@ -118,7 +118,7 @@ func destinationOf(r model.Request, c model.Cluster, a backups.Archive) (string,
 	}
 
 	if a.Cluster != c.Name || archives.HasLeft(c, a) {
-		return "", model.Refuse(model.Advise("Choose a host with --node: %s.", prose.List(c.NodeNames())),
+		return "", model.Refuse(offerEachHost(r, c),
 			"backup %s is from %s, which isn't a host of @%s", a.Run, archives.HostOf(c, a), c.Name)
 	}
 	return a.Node, nil
@@ -197,6 +197,7 @@ func (t *target) planTransfers(p *model.Plan, r model.Request, c model.Cluster, 
 	if a := t.backup; archives.HasSnapshot(a) { // restic brings the files.
 		p.Facts = append(p.Facts, archives.Facts(a, c)...)
 		p.Findings.Add(archives.WarnIfUnverified(a)...)
+		warnOfForeignKeys(p, c, a, t.hostRun.host)
 		if why := snapshotBlockerWithOffer(r, a, c, t.hostRun.host, rs); why.isSet() {
 			p.Findings.StopAt(t.hostRun.host, why.why, why.fix)
 		}

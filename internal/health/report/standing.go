@@ -155,6 +155,19 @@ func replacesNewest(file runs.Backup, newest *runs.Backup) bool {
 	}
 }
 
+// representsBetter reports whether a good backup stands for its cluster better than another one, which may be nil. The newer one does,
+// but a backup with --of never beats a full one: daily deploys must not hide that the full backups have stopped.
+func representsBetter(backup, other *runs.Backup) bool {
+	switch {
+	case other == nil:
+		return true
+	case backup.Selective != other.Selective:
+		return other.Selective
+	default:
+		return backup.At.After(other.At)
+	}
+}
+
 // chooseBackup sets c.Backup, the one backup that represents a cluster of plain hosts, which may back up many databases and paths.
 // It takes the last good backup of whichever is overdue longest, or else the newest good one of backup.sources or of a backup procedure.
 func (c *Cluster) chooseBackup(now time.Time) {
@@ -165,8 +178,7 @@ func (c *Cluster) chooseBackup(now time.Time) {
 		}
 
 		isOfSourceOrProcedure := good.Source != nil || slices.Contains(c.BackupProcedures, good.Operation)
-		isNewer := c.Backup == nil || good.At.After(c.Backup.At)
-		if isOfSourceOrProcedure && isNewer {
+		if isOfSourceOrProcedure && representsBetter(good, c.Backup) {
 			c.Backup = good
 		}
 	}

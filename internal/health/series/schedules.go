@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/config"
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/kato"
@@ -25,6 +26,7 @@ const margin = 2 * time.Hour
 // schedule is a schedule whose runs make backups, paused or not.
 type schedule struct {
 	operation, args string
+	of              string          // of is the value of --of, or "".
 	hosts           map[string]bool // hosts contains the plain hosts that the schedule's command chooses. It is nil on ALS.
 	backsUp         bool            // backsUp is false for a procedure that produces no file.
 	times           timetable.Timetable
@@ -72,6 +74,7 @@ func schedulesOf(tx store.Tx, cfg *config.Config, in config.Cluster) (schedules 
 		schedules = append(schedules, schedule{
 			operation: req.Operation,
 			args:      strings.Join(req.Args, " "),
+			of:        req.Flag(archives.FlagOf),
 			hosts:     chosenHosts(req, cluster),
 			backsUp:   !isProcedure || slices.Contains(Procedures(cfg, in), req.Operation),
 			times:     times,
@@ -110,7 +113,7 @@ func chosenHosts(req model.Request, cluster model.Cluster) map[string]bool {
 func (s schedule) makes(backup backups.Archive) bool {
 	isSameCommand := backup.Operation == s.operation && backup.Contents == s.args
 	coversHost := s.hosts == nil || s.hosts[backup.Node]
-	return isSameCommand && coversHost
+	return isSameCommand && coversHost && archives.IsOf(backup, s.of)
 }
 
 // overdueFrom returns the time from which the backup of one thing, such as a database, is overdue. That is the earliest due time

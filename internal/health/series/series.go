@@ -84,7 +84,9 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, current []backups.
 	for i, file := range files {
 		name := file.Series()
 		indexesBySeries[name] = append(indexesBySeries[name], i)
-		lastRunByCommand[commandOf(file)] = file.At
+		if !file.Selective {
+			lastRunByCommand[commandOf(file)] = file.At
+		}
 	}
 
 	// Each sample names one series that should exist. It is a real backup, or a made-up record for one.
@@ -186,9 +188,12 @@ func samplesOfSources(in config.Cluster, records []backups.Archive) (samples []b
 		lastPartsByHost[backup.Node] = append(lastPartsByHost[backup.Node], *backup.Source)
 	}
 
+	backedUp := backedUpByHost(records)
 	sources := source.IndexOf(configured.Sources(in))
 	for _, host := range in.Hosts {
-		parts := source.Present(sources.On(host.Name, host.Roles), lastPartsByHost[host.Name])
+		onHost := sources.On(host.Name, host.Roles)
+		parts := source.Present(onHost, lastPartsByHost[host.Name])
+		parts = append(parts, unlistedScopes(onHost, backedUp[host.Name])...)
 		samples = slices.Grow(samples, len(parts))
 		for _, part := range parts {
 			samples = append(samples, backups.Archive{Operation: archives.TakeSources, Node: host.Name, File: part.Name(), Source: &part})
@@ -196,4 +201,37 @@ func samplesOfSources(in config.Cluster, records []backups.Archive) (samples []b
 	}
 
 	return samples
+}
+
+// hostParts contains what one host's records are of, by the kind of run that made them.
+type hostParts struct{ full, selective []*source.Part }
+
+// backedUpByHost sorts the parts of some records by their hosts.
+func backedUpByHost(records []backups.Archive) map[string]hostParts {
+	byHost := map[string]hostParts{}
+	for _, backup := range records {
+		parts := byHost[backup.Node]
+		switch {
+		case backup.Source == nil:
+		case backup.Selective:
+			parts.selective = append(parts.selective, backup.Source)
+		default:
+			parts.full = append(parts.full, backup.Source)
+		}
+		byHost[backup.Node] = parts
+	}
+	return byHost
+}
+
+// unlistedScopes returns a part for each source of all databases or of stacks that has only had backups with --of on a host.
+// The rest of such a source is unknown, and must not look as if it had a backup.
+func unlistedScopes(sources []source.Source, parts hostParts) (scopes []source.Part) {
+	for _, s := range sources {
+		isListedByConfig := len(s.Names) > 0 && s.Kind != source.Compose
+		isOfSource := func(part *source.Part) bool { return s.Covers(*part) }
+		if !isListedByConfig && slices.ContainsFunc(parts.selective, isOfSource) && !slices.ContainsFunc(parts.full, isOfSource) {
+			scopes = append(scopes, s.Scope())
+		}
+	}
+	return scopes
 }

@@ -63,6 +63,8 @@ type Archive struct {
 	// or files. Unpacked is how many bytes the data took on its host.
 	Source   *source.Part `json:"source,omitempty"`
 	Unpacked int64        `json:"unpacked,omitempty"`
+	// Selective is true if the run backed up only what --of named. Such a run says nothing about the host's other data.
+	Selective bool `json:"selective,omitempty"`
 	// Notes says what the file of a source lacks, and what else people should know before they restore it.
 	Notes source.Notes `json:"notes,omitempty"`
 	// AcceptedGaps lists the gaps that somebody accepted for the series, whether or not this backup has them.

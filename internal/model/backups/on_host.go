@@ -10,12 +10,13 @@ import (
 // keeps, such as one that a person named. With a count of 0, all stay.
 // The caller has to read the copies of an archive before it removes that archive.
 func RetainOnHost(count int, archives []Archive, now time.Time) map[string]Decision {
-	// Retain counts the archives of each requester separately. Marking all as scheduled makes it count them together.
+	// Retain counts the archives of each requester separately. Marking all as scheduled and full makes it count them together.
 	asScheduled := slices.Clone(archives)
 	for i, archive := range archives {
 		// Named preserves that a person chose the name, which Scheduled would hide.
 		asScheduled[i].Named = archive.NamedByPerson()
 		asScheduled[i].Scheduled = true
+		asScheduled[i].Selective = false
 	}
 
 	decisions := Retain(Keep{Last: count}, asScheduled, now)

@@ -144,6 +144,7 @@ type Decision struct {
 //   - an archive that a person named; a name in a schedule's command doesn't count,
 //   - an archive dated after now, since a clock was wrong: it counts for no day,
 //   - the last archive with a folder that the newest one of its series lost,
+//   - the dumps that were saved together with the files of a stack that stay,
 //   - the roles or users that were saved together with a database that stays,
 //   - a suspect archive, for a week and until a later one is verified,
 //   - an adopted archive until alsbot has read it in full, and the newest adopted one of each series for 30 days,
@@ -192,6 +193,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Decision {
 		}
 	}
 
+	keepDatabasesOfStacks(archives, decisions)
 	keepAccounts(archives, decisions)
 	return decisions
 }
@@ -240,6 +242,28 @@ func keepLastWithLostFolder(archives []Archive, decisions map[string]Decision) {
 			if decisions[folder.Lost.Backup].Remove {
 				decisions[folder.Lost.Backup] = Decision{Why: "the last with " + folder.Name()}
 			}
+		}
+	}
+}
+
+// keepDatabasesOfStacks changes the decisions so that the dumps of a stack stay if the stack's files from the same run stay.
+// `restore --replace` needs both, and backups of one database alone would otherwise push those dumps out.
+func keepDatabasesOfStacks(archives []Archive, decisions map[string]Decision) {
+	type containerInRun struct{ run, node, container string }
+	isNeeded := map[containerInRun]bool{}
+	for _, archive := range archives {
+		if archive.Source == nil || decisions[archive.Run].Remove {
+			continue
+		}
+		for _, server := range archive.Source.Layout.Project.Servers {
+			isNeeded[containerInRun{archive.Of, archive.Node, server.Container}] = true
+		}
+	}
+
+	for _, archive := range archives {
+		isRemovedDump := archive.Source != nil && archive.Source.Database != "" && decisions[archive.Run].Remove
+		if isRemovedDump && isNeeded[containerInRun{archive.Of, archive.Node, archive.Source.Container()}] {
+			decisions[archive.Run] = Decision{Why: "needed to restore the stack of its run"}
 		}
 	}
 }
@@ -393,12 +417,17 @@ func decideGenerations(keep Keep, series []Archive, now time.Time) map[string]De
 	return decisions
 }
 
-// requester returns a key for whoever requested the archive. All schedules have the same key.
+// requester returns a key for whoever requested the archive. All schedules have the same key. Backups with --of have a key of their own,
+// so that those of a deploy don't push out the full backups of the same requester.
 func (a Archive) requester() string {
+	key := "person " + a.By
 	if a.Scheduled {
-		return "schedule"
+		key = "schedule"
 	}
-	return "person " + a.By
+	if a.Selective {
+		key = "selective " + key
+	}
+	return key
 }
 
 // claimLastOfKind applies the retention rules that each keep only one backup, such as the newest that passed a test restore. It marks

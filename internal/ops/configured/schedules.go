@@ -81,7 +81,8 @@ func PatchSchedule(cfg *config.Config, c config.Cluster) Schedule {
 
 // MissingBackupSchedule returns the advice for a cluster with sources that no schedule backs up. For any other cluster, it is empty.
 func MissingBackupSchedule(cfg *config.Config, c config.Cluster) model.Advice {
-	if !HaveSources(c) || len(Schedules(cfg, c, archives.TakeSources)) > 0 {
+	takesAllData := func(s Schedule) bool { return !archives.IsSelective(s.Request) }
+	if !HaveSources(c) || slices.ContainsFunc(Schedules(cfg, c, archives.TakeSources), takesAllData) {
 		return model.Advice{}
 	}
 	line := fmt.Sprintf(`{name: backup-%s, cluster: %q, cron: "0 3 * * *", command: %s}`, c.Name, c.Name, archives.TakeSources)

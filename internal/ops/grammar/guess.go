@@ -325,7 +325,10 @@ func (p *parser) applySynonym(syn synonym, s sentence, typed []word, around Surr
 	changesNothing := reads || guessed.req.Dry
 	ignoresOnlyHarmlessNames := syn.names == harmless && len(unused) == len(names)
 	fits := len(unused) == 0 || ignoresOnlyHarmlessNames
-	next := offerFind(op, guessed.req, s, names, around).And(syn.offer(s, guessed.req, changesNothing, fits))
+	next := syn.offer(s, guessed.req, changesNothing, fits)
+	if _, canFind := p.catalogue.Find(archives.FindFiles); canFind { // A cluster without sources can restore, but has nothing to search.
+		next = offerFind(op, guessed.req, s, names, around).And(next)
+	}
 
 	adviceExplainsAll := syn.advice != "" && reads
 	switch {
@@ -497,6 +500,7 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 	// A command on backups (asSeries) takes a path with --file, or the name of the backed-up data, such as a database, with --of.
 	namesFile := takesFlag(op, flagFile) && onlyPath(names) != ""
 	namesSeries := takesFlag(op, "of") && len(names) == 1
+	backsUpKnownData := syn.names == harmless && namesSeries && around.Knows != nil && around.Knows(names[0])
 	switch {
 	case takesRun && s.runID != "":
 		add(s.runID)
@@ -513,7 +517,7 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 		}
 	case syn.names == asSeries && namesFile:
 		add("--"+flagFile, s.spelled(onlyPath(names)))
-	case syn.names == asSeries && namesSeries:
+	case syn.names == asSeries && namesSeries, backsUpKnownData:
 		add("--of", s.spelled(names[0]))
 	case syn.names == asSchedule && s.schedule != "":
 		add(s.schedule)

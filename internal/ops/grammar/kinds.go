@@ -110,8 +110,8 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 
 	isALSBackup := op.Name == "export cluster" || op.Name == "import cluster"
 	isForBackups := isALSBackup || op.NeedsSources
-	// The catalogue contains operations with NeedsSources only if the config says what to back up, in backup.sources.
-	hasSources := slices.ContainsFunc(p.catalogue, func(other model.Operation) bool { return other.NeedsSources })
+	// The catalogue contains such operations only if the config says what to back up, in backup.sources.
+	hasSources := slices.ContainsFunc(p.catalogue, model.Operation.NeedsOwnSources)
 	isTypedByName := strings.HasPrefix(op.Name, strings.ToLower(typed)+" ") // It is false for an alias, such as `backup`.
 	switch {
 	case isForBackups && hasSources:

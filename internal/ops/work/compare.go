@@ -48,8 +48,9 @@ func (w Work) Covers(other Work) bool { return w.Reaches(other) && includes(w.Da
 
 // Reaches reports whether a run has the operation of another one, and works on all its machines. For example, `os patch` reaches
 // `os patch --node web1`, but `os patch --skip web1` doesn't. An empty list of Machines stands for the whole cluster.
+// A backup with --of reaches only a backup of the same data, because it leaves the rest of its machines alone.
 func (w Work) Reaches(other Work) bool {
-	if w.request.Operation != other.request.Operation {
+	if w.request.Operation != other.request.Operation || !includes(w.selection(), other.selection()) {
 		return false
 	}
 

@@ -57,7 +57,7 @@ func Of(r model.Request, c model.Cluster, plan *model.Plan) Work {
 	}
 
 	// Unless the arguments are a list, such as packages, they mean something only together, and so count as one item.
-	w.Data = slices.Concat(archives.ExportFlags(r), w.arguments())
+	w.Data = slices.Concat(archives.ExportFlags(r), w.arguments(), w.selection())
 	takesList := len(w.op.Params) > 0 && w.op.Params[0].Many
 	if !takesList && len(w.Data) > 0 {
 		w.Data = []string{strings.Join(w.Data, " ")}
@@ -125,6 +125,14 @@ func (w Work) arguments() []string {
 	return w.request.Args
 }
 
+// selection returns the name of the only data that a backup takes, as a list of one. It is empty for any other run.
+func (w Work) selection() []string {
+	if !archives.IsSelective(w.request) {
+		return nil
+	}
+	return []string{w.request.Flag(archives.FlagOf)}
+}
+
 // restores reports whether the run loads a backup into its cluster.
 func (w Work) restores() bool { return w.op.Purpose == model.RestoresBackup }
 
@@ -156,13 +164,13 @@ func (w Work) Target() string {
 	if w.restoresSource() {
 		return strings.Join(slices.Concat(w.Machines, w.Data), " ")
 	}
-	return strings.Join(slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode], w.arguments()), " ")
+	return strings.Join(slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode], w.arguments(), w.selection()), " ")
 }
 
 // Extent returns the choices of a request on which the run's duration depends, such as its nodes and the roles to restart, as one text.
 // This text is stored, so its form must stay.
 func (w Work) Extent() string {
-	words := slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode])
+	words := slices.Concat(archives.ExportFlags(w.request), w.request.Flags[model.FlagNode], w.selection())
 	if w.request.Has(probe.FlagNoRestart) {
 		words = append(words, probe.FlagNoRestart)
 	}

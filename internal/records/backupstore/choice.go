@@ -57,6 +57,9 @@ func (c *choice) add(key string, b backups.Archive) {
 // A rehearsal is a test restore.
 func (s *series) add(key string, b backups.Archive) {
 	s.byRole["last"] = key
+	if !b.Selective { // Only a full run shows which series a host has.
+		s.byRole["last of a full run"] = key
+	}
 	if b.Good() {
 		s.byRole["last good"] = key
 	}

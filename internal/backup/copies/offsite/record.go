@@ -57,6 +57,7 @@ type Backup struct {
 	Operation string       `json:"operation"`
 	Contents  string       `json:"contents,omitempty"`
 	Scheduled bool         `json:"scheduled,omitempty"`
+	Selective bool         `json:"selective,omitempty"`
 	Unsorted  bool         `json:"unsorted,omitempty"`
 	Path      string       `json:"path"`
 	Step      string       `json:"step,omitempty"`
@@ -115,6 +116,7 @@ func backupOf(archive backups.Archive) *Backup {
 		Operation: archive.Operation,
 		Contents:  archive.Contents,
 		Scheduled: archive.Scheduled,
+		Selective: archive.Selective,
 		Unsorted:  archive.Unsorted,
 		Path:      archive.Path,
 		Source:    archive.Source,
@@ -154,6 +156,7 @@ func (b Backup) Archive() backups.Archive {
 		Operation:   b.Operation,
 		Contents:    b.Contents,
 		Scheduled:   b.Scheduled,
+		Selective:   b.Selective,
 		Unsorted:    b.Unsorted,
 		Path:        b.Path,
 		File:        b.Step,
