@@ -42,6 +42,7 @@ func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 				{"backups @web", "Last 14 nights"},
 				{"os patch", "needs a cluster"},
 				{"runs", "To see one"},
+				{"undo", "can be undone"},
 				{"help", "every day"},
 			} {
 				f.say("/als " + screen.command)
