@@ -49,11 +49,20 @@ func (rd Renderer) FormWithMistake(f reply.Form, channel string, mistake Mistake
 	modal := rd.Form(f, channel)
 	op, _ := f.Operations.Find(f.Request.Operation)
 	candidates := blocksOf(op, mistake.Input)
-	input := slices.IndexFunc(modal.Blocks.BlockSet, func(b slack.Block) bool { return slices.Contains(candidates, b.ID()) })
+	blocks := modal.Blocks.BlockSet
+	warning := func(text string) []slack.Block {
+		card := rd.newCard()
+		card.line(card.text(concernIcon + " " + prose.Sentence(text)))
+		return card.blocks
+	}
 
-	card := rd.newCard()
-	card.line(card.text(concernIcon + " " + prose.Sentence(mistake.Text)))
-	modal.Blocks.BlockSet = slices.Insert(modal.Blocks.BlockSet, input+1, card.blocks...) // Without an input, the index is 0.
+	atTop := mistake.Text
+	if i := slices.IndexFunc(blocks, func(b slack.Block) bool { return slices.Contains(candidates, b.ID()) }); i >= 0 {
+		blocks = slices.Insert(blocks, i+1, warning(mistake.Text)...)
+		atTop = "Nothing started. Correct the marked field below" // On a phone, that field may be out of sight.
+	}
+
+	modal.Blocks.BlockSet = append(warning(atTop), blocks...)
 	return modal
 }
 

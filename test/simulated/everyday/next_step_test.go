@@ -170,9 +170,9 @@ func TestAFormWithAMistakeStaysOpen(t *testing.T) {
 
 		m.approved("backup @staging")
 		m.Say(scene.Ann, "restore --file /srv/shop @staging")
-		for typed, why := range map[string]string{"srv/shop": "slash", "/opt/shop": "have only"} {
+		for _, typed := range []string{"srv/shop", "/opt/shop"} {
 			_, form = m.submit(map[string]string{file: typed, "reason": "lost invoice"})
-			m.matches(form, `\[`+typed+`\]\s+⚠️[^\n]*`+why+`.*\[lost invoice\]`)
+			m.matches(form, `⚠️.*\[`+typed+`\]\s+⚠️[^\n]*`+typed+`.*\[lost invoice\]`)
 		}
 		_, form = m.submit(map[string]string{file: "/srv/shop"})
 		m.matches(form, `--file /srv/shop.*lost invoice`)
