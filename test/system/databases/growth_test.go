@@ -28,8 +28,9 @@ func TestEachSourceCostsTheSameFewCallsOfSudo(t *testing.T) {
 	s.Reconfigure(options(1, sites(6)))
 	many := s.web1.CallsOfSudo(func() { s.do("backup", runs.Succeeded) })
 
-	const mostForEach = 4
-	if few == 0 || many-few > 4*mostForEach {
+	// The slack is for a check of the host that happens to run meanwhile.
+	const addedSources, mostForEach, slack = 4, 4, 3
+	if few == 0 || many-few > addedSources*mostForEach+slack {
 		t.Errorf("2 sources take %d calls of sudo, and 6 take %d", few, many)
 	}
 }
