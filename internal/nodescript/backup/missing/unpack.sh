@@ -26,8 +26,8 @@ must cleanup as root rm -rf --one-file-system -- "$stage"
 must directory as root mkdir -m 700 -- "$stage" "$stage/tree"
 printf '%s\0' --anchored "$@" >"$try/arguments"
 unpack() {
-	as root xargs -0 -x -s 1000000 -a "$try/arguments" tar --acls --xattrs --xattrs-include='*' "$zip" -xpf - --warning=no-timestamp \
-		-C "$stage/tree" --no-wildcards --no-unquote
+	decompressed as root xargs -0 -x -s 1000000 -a "$try/arguments" tar --acls --xattrs --xattrs-include='*' -xpf - \
+		--warning=no-timestamp -C "$stage/tree" --no-wildcards --no-unquote
 }
 through unpack
 if [ "$pass:$worked" = list: ] && grep -q 'Cannot hard link' "$try/errors"; then say state listed && exit; fi

@@ -32,9 +32,8 @@ most_counted=10000
 # sum_but_last prints the sum of the numbers on its input, without the last one, and then that last one.
 sum_but_last() { awk '{ sum += last; last = $1 } END { printf "%.0f %.0f\n", sum, last }'; }
 
-# zstd reads the backups of gzip too. tar gets $zip as an option for reading. decompress lets data pass that isn't compressed.
+# zstd reads the backups of gzip too. decompress lets data pass that isn't compressed.
 if command -v zstd >/dev/null; then unzipper='zstd -qf'; else unzipper='gzip -f'; fi
-zip=--use-compress-program=$unzipper
 decompress() { $unzipper -dc; }
 
 # decompressed COMMAND... gives a command the contents of the backup on its input. It fails if the command fails, or the backup is damaged.

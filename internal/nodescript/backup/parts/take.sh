@@ -12,7 +12,6 @@ must directory mkfifo -- "$part.sum"
 # They still get a share of a busy host, because a dump may hold locks while it waits for them.
 yielding='nice -n 10'
 unzipper="$yielding $unzipper"
-zip=--use-compress-program=$unzipper
 
 # The file's name says which program compresses it.
 compress() { case $backup_file in *.zst) $yielding zstd -q -T0 -2 ;; *) $yielding gzip ;; esac; }

@@ -19,7 +19,7 @@ disk=
 
 list() {
 	mkdir "$try/names" && live=$(as root readlink -m -- "$listed" </dev/null) || return
-	{ tar "$zip" -tvf - --numeric-owner --quoting-style=c || echo failed; } |
+	{ decompressed tar -tvf - --numeric-owner --quoting-style=c || echo failed; } |
 		perl -e "$locate" "$try/names" "$listed" "$live" "$nth" "$paths" "$rest" "$pattern"
 }
 locate=$(cat backup/paths/perl/locate.pl)
@@ -27,7 +27,7 @@ locate=$(cat backup/paths/perl/locate.pl)
 # unpack works in an empty directory that only root can enter. It then removes the files that were only needed for hard links.
 unpack() {
 	member=$(cat "$names/member") && as root mkdir -m 700 "$try/tree" </dev/null || return
-	archiver "$zip" -xpf - --warning=no-timestamp -C "$try/tree" --anchored --no-wildcards --no-unquote \
+	decompressed archiver -xpf - --warning=no-timestamp -C "$try/tree" --anchored --no-wildcards --no-unquote \
 		--no-recursion --null -T "$names/others" --recursion --add-file="$member" || return
 	own=$(printf %s "$try/tree/$member" | sed 's/[][*?\\]/\\&/g')
 	as root find "$try/tree" -mindepth 1 ! -path "$own" ! -path "$own/*" '(' ! -type d -o -empty ')' -delete </dev/null

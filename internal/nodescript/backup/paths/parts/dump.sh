@@ -38,8 +38,8 @@ compare_saved() {
 	[ -s "$temp/members" ] || return 0
 	make_work && as root tee "$work/members" <"$temp/members" >/dev/null || return
 	# shellcheck disable=SC2016 # tar gives its command to a shell.
-	as root env "COMPARER=$comparer" tar "$zip" -xf - -C "$work" --occurrence --to-command='perl -e "$COMPARER"' --no-recursion --null \
-		-T "$work/members" <"$part"
+	decompress <"$part" | as root env "COMPARER=$comparer" tar -xf - -C "$work" --occurrence --to-command='perl -e "$COMPARER"' \
+		--no-recursion --null -T "$work/members"
 }
 
 # inspect reads a whole archive, and counts what it has.
