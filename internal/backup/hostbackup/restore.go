@@ -48,7 +48,8 @@ var Restore = model.Operation{
 		"With `latest`, it takes the newest backup that has the path, and --node chooses whose backups are searched.\n" +
 		"`latest --missing` puts back each folder, volume and database of one host that is absent or empty. It overwrites nothing.\n" +
 		"Otherwise, `latest` is the last verified backup. If there are several series, alsbot lists them, and you choose.\n" +
-		"With --before, `latest` ignores all backups from that time on. A day means its beginning, so `--before today` takes yesterday's.\n" +
+		"With --before, `latest` ignores all backups from that time on. " +
+		"A day means its beginning, so `--before today` takes yesterday's.\n" +
 		"If you know only a part of a file's name, type `backups find NAME`.",
 	Cautions: []string{restoreCaution},
 	Proof:    "the file has its recorded SHA-256 and loads without an error, and the data is in its place afterwards.",

@@ -93,8 +93,8 @@ func TestAPartOfANameBringsAnOlderVersionBack(t *testing.T) {
 func TestFindTakesNamesAsText(t *testing.T) {
 	sweep.Nightly(t)
 	s := newSite(t, 1, "sources: [{paths: [/srv/photos, /srv/current]}]")
-	s.web1.Run(`mkdir -p /srv/photos/many /data/v1; ln -s /data/v1 /srv/current; echo linked >/data/v1/notes; ln /data/v1/notes /data/v1/twin
-		cd /srv/photos/many; touch $(seq -f %g.jpg 300)`)
+	s.web1.Run(`mkdir -p /srv/photos/many /data/v1; ln -s /data/v1 /srv/current; echo linked >/data/v1/notes
+		ln /data/v1/notes /data/v1/twin; cd /srv/photos/many; touch $(seq -f %g.jpg 300)`)
 	s.findsOddNames()
 
 	s.equal("a file behind a link", s.unpacked(s.find("current/notes").Files[0].Versions[0]), "linked")
