@@ -38,9 +38,7 @@ inspect() {
 		say count "$(grep -c '^CREATE ROLE ' "$1")"
 	else
 		archive=$1
-		is_intact &
-		testing=$!
-		read_dump -f /dev/null && wait $testing || return
+		decompressed as_server "$bin/pg_restore" -f /dev/null <"$archive" || return
 		read_dump -l | awk '/^[0-9]+; 0 [0-9]+ TABLE DATA / { print $3 }' >"$temp/saved" && say count "$(wc -l <"$temp/saved")"
 	fi
 }

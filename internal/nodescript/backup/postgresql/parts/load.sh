@@ -148,7 +148,8 @@ SQL
 load() {
 	[ -n "$name" ] || { add_roles "$1"; return; }
 	archive=$1 refused=broken
-	is_intact &
+	# No stage reads the file to its end, where its checksum is.
+	decompress <"$archive" >/dev/null &
 	testing=$!
 	remember_socket
 	[ -z "$2" ] || add_roles "$2" || return

@@ -49,9 +49,8 @@ sql() (
 )
 
 # dump_contents prints the dump that is in the file $archive. pg_restore stops reading when it has what it needs, so this often ends
-# with an error that means nothing. Only is_intact finds all damage.
+# with an error that means nothing.
 dump_contents() { decompress <"$archive" 2>/dev/null; }
-is_intact() { decompress <"$archive" >/dev/null; }
 
 # read_dump OPTION... runs pg_restore without a server on the file $archive.
 read_dump() { dump_contents | as_server "$bin/pg_restore" "$@"; }
