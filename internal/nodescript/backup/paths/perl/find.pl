@@ -12,7 +12,7 @@ my @parts = map qr/$_/i, split " ", $pattern;
 my $most_kept = 20000;
 my %escapes = (a => "\a", b => "\b", f => "\f", n => "\n", r => "\r", t => "\t", v => "\013");
 my $quoted = qr/"((?:[^"\\]++|\\.)*+)"/;
-my (%files, %in_backup, $id, @links, $has_more);
+my (%files, %in_backup, %real_path, $id, @links, $has_more);
 $| = 1;
 
 sub character { my $character = chr hex shift; utf8::encode($character); $character }
@@ -29,6 +29,7 @@ sub matches {
 sub see {
 	my ($path, $type, $version) = @_;
 	$path = unquoted($path) if index($path, "\\") >= 0;
+	my $real = $path;
 	for (@links) {
 		my ($target, $link) = @$_;
 		$path = $link . substr($path, length $target) and last if rindex("$path/", "$target/", 0) == 0;
@@ -36,6 +37,7 @@ sub see {
 	matches($path) or return;
 	my $key = "$type$path";
 	return $has_more = 1 if not $files{$key} and keys(%files) + keys(%in_backup) >= $most_kept;
+	$real_path{$key} //= $real; # The newest backup comes first, and knows best where a link leads.
 	$in_backup{$key} = $type eq "d" ? "- -" : $version;
 }
 
@@ -64,7 +66,7 @@ sub live {
 	defined $size ? "$size:$modified" : $! == 2 || $! == 20 ? "gone" : "unknown";
 }
 
-my %live = map { $_ => live(substr $_, 1) } keys %files;
+my %live = map { $_ => live($real_path{$_}) } keys %files;
 my %rank = map { $_ => $live{$_} eq "gone" ? 0 : keys %{$files{$_}} > 1 ? 1 : 2 } keys %files;
 my @keys = sort { $rank{$a} <=> $rank{$b} or substr($a, 1) cmp substr($b, 1) } keys %files;
 for my $key (splice @keys, 0, $most) {
