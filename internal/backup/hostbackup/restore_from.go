@@ -121,21 +121,28 @@ func checkFrom(r model.Request, c model.Cluster) error {
 	return nil
 }
 
-// originOfOnlyFile returns the backup that a request loads, and its host as a step names it, if that host belongs to another cluster and
-// has the backup's only file. Otherwise the host is "".
+// originOfOnlyFile returns the backup that a request loads, and its host as a step names it, if the backup goes to another host and
+// has no copy. Otherwise the host is "".
 func originOfOnlyFile(r model.Request, c model.Cluster) (a backups.Archive, host string) {
 	a, err := archives.Recorded(c, r.Arg(0))
-	if err != nil || a.Cluster == c.Name || r.Has(flagUndo) {
+	if err != nil || r.Has(flagUndo) {
 		return a, ""
 	}
-	if archives.HasSnapshot(a) || len(a.GoodCopies()) > 0 {
+
+	goesToOtherHost := r.Has(model.FlagNode) && r.Flag(model.FlagNode) != a.Node
+	switch {
+	case archives.HasSnapshot(a), len(a.GoodCopies()) > 0:
+		return a, ""
+	case a.Cluster != c.Name:
+		return a, model.OfCluster(a.Node, a.Cluster)
+	case goesToOtherHost && !archives.HasLeft(c, a):
+		return a, a.Node
+	default:
 		return a, ""
 	}
-	return a, model.OfCluster(a.Node, a.Cluster)
 }
 
-// checksWithOrigin returns the probes of any restore. If the file has to come from a host of another cluster, one more asks whether that
-// host answers.
+// checksWithOrigin returns the probes of any restore. If the file has to come from another host, one more asks whether that host answers.
 func checksWithOrigin(r model.Request, c model.Cluster) ([]model.Step, error) {
 	probes, err := checksOfRestore(r, c)
 	if err != nil {
@@ -148,7 +155,7 @@ func checksWithOrigin(r model.Request, c model.Cluster) ([]model.Step, error) {
 	return probes, nil
 }
 
-// planWithOrigin plans any restore. It stops the plan if the file has to come from a host of another cluster, and that host doesn't answer.
+// planWithOrigin plans any restore. It stops the plan if the file has to come from another host, and that host doesn't answer.
 // The transfer would otherwise wait for that host long after the approval.
 func planWithOrigin(r model.Request, c model.Cluster, rs model.Results) (model.Plan, error) {
 	p, err := planRestore(r, c, rs)

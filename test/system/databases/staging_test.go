@@ -93,3 +93,14 @@ func TestAStackGoesToStagingWithItsDatabases(t *testing.T) {
 	s.onStaging(s.advised(replaced, "restore [^`]*--undo[^`]*"), runs.Succeeded)
 	s.equal("staging's own data", stage.Run("cat /opt/shop/media/logo")+stage.Run(query, "select to_regclass('deployed')"), logo)
 }
+
+// Within one cluster too, nobody is asked to approve a restore that would wait for a dead host.
+func TestARestoreStopsIfOnlyADeadHostHasTheFile(t *testing.T) {
+	sweep.Nightly(t)
+	s := newSite(t, 2, "sources: [{paths: /etc/ssh, on: web1}]")
+	id := ids(s.do("backup", runs.Succeeded))["/etc/ssh"]
+	s.do("restore "+id+" --node web2", runs.Succeeded)
+
+	s.web1.Run("systemctl stop ssh; pkill -u deploy sshd || true")
+	s.do("restore "+id+" --node web2", runs.Failed, "has no copy, and web1.*doesn't answer")
+}
