@@ -116,8 +116,9 @@ func TestWhichOperationsAClusterHas(t *testing.T) {
 	}{
 		{"an operation of ALS on ALS", model.Operation{}, als, true},
 		{"an operation of ALS on hosts", model.Operation{}, hosts, false},
-		{"a restore with backup.sources", hostbackup.Restore, withSources, true},
-		{"a restore without backup.sources", hostbackup.Restore, hosts, false},
+		{"a backup with backup.sources", hostbackup.Take, withSources, true},
+		{"a backup without backup.sources", hostbackup.Take, hosts, false},
+		{"a restore without backup.sources, as on staging", hostbackup.Restore, hosts, true},
 		{"a procedure on its cluster", procedure, hosts, true},
 		{"a procedure on another cluster", procedure, als, false},
 	} {
