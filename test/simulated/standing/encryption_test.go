@@ -52,7 +52,7 @@ func TestPlainFilesGoOnUntilSomebodyChooses(t *testing.T) {
 		m.Sleep(day)
 		m.Reload(copying(dir, "", ""))
 		m.Sleep(2 * day)
-		m.files(3, dir+"/alsbot-backup-*gz")
+		m.files(3, dir+"/alsbot-backup-*[tz]")
 		m.files(4, dir+"/alsbot-snapshot-*.db")
 		m.matches(m.problems(), "copies and snapshots in .* aren't encrypted")
 		m.told(1, "aren't encrypted")
