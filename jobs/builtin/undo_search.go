@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/internal/backup/archives"
+	"alsbot/internal/backup/hostbackup"
 	"alsbot/internal/config"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
@@ -75,12 +76,13 @@ func searchUndo(tx store.Tx, commands model.Catalogue, cluster config.Cluster, n
 	return s, nil
 }
 
-// changesSince returns the heads of a cluster's changes that have started and were active since a time, without its backups.
-// The one that started last comes first.
+// changesSince returns the heads of a cluster's changes that have started and were active since a time. It leaves out backups, and
+// restores that only put data beside the live data. The change that started last comes first.
 func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.Run, err error) {
 	searched := 0
 	err = runs.LatestSince(tx, cluster, since, runs.Head, func(r runs.Run) bool {
-		isChange := !policy.ReadOnly(r) && !work.OfRequest(r.Request).OnlyBacksUp()
+		restoresBeside := r.Request.Operation == archives.RestoreSource && hostbackup.IsBeside(r.Request)
+		isChange := !policy.ReadOnly(r) && !work.OfRequest(r.Request).OnlyBacksUp() && !restoresBeside
 		if isChange && !r.Started.IsZero() {
 			changes = append(changes, r)
 		}

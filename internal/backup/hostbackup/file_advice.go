@@ -63,7 +63,7 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 	from, to := shell.Names(fromHex(seen["from"])), shell.Names(fromHex(seen["to"]))
 	aside := shell.Names(into + "/replaced")
 	lead, command := "To put it in place", "sudo cp -anT "+from+" "+to
-	const keeps = " That keeps the live version as `replaced` in the new directory."
+	const keeps = " That keeps the live version in the new directory, under the name `replaced`."
 	after := ""
 
 	// A type is "d" for a folder, "f" for a file, and "" if the path doesn't exist.
@@ -94,6 +94,6 @@ func putInPlace(host, into string, seen map[string]string) model.Advice {
 		command, after = "sudo cp -aT --backup=t "+to+" "+aside+" && sudo cp -aT --remove-destination "+from+" "+to, keeps
 	}
 
-	return model.Advise("%s, run this on %s: %s.%s When you are done, run %s.", lead, host, model.Typed(command), after,
+	return model.Advise("%s, run this on %s: %s.%s To remove the new directory afterwards, run %s.", lead, host, model.Typed(command), after,
 		model.Typed("sudo rm -r "+shell.Names(into)))
 }

@@ -216,7 +216,7 @@ func (s *fileSearch) succeed(v *model.Verdict, p model.Plan, seen map[string]str
 		v.AddRemark("The live file has the same contents",
 			model.AdviseTo("list its older versions", archives.FindCommand(a.Cluster, s.file)))
 	} else if isFolderInBoth && len(p.Series) > 1 {
-		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "The folder lacks what was deleted before that backup")
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, "Files that were already deleted at that time are only in older backups")
 		v.Next = v.Next.And(s.chooseOlder(a))
 	}
 
@@ -313,7 +313,7 @@ func (s *fileSearch) explainAbsence(v *model.Verdict, r model.Request, p model.P
 	if searchesAll(r) {
 		v.Account.Wrong = []string{file + " is " + s.describeAbsence() + " in " + prose.Count(len(s.lacking), "backup") +
 			" of " + oldest.Node + ", back to " + c.FormatTime(oldest.Taken())}
-		v.Next = model.Advise("Check the spelling, also of capital letters.").And(findSimilar)
+		v.Next = model.Advise("Check the host, and the spelling with its capital letters.").And(findSimilar)
 	}
 
 	if pattern := p.Noted(notedExcluded); pattern != "" {

@@ -202,12 +202,15 @@ func (s *nameSearch) adviseOnNoMatch() model.Advice {
 	if resemblesExpression(strings.Join(s.request.Args, " ")) {
 		return model.Advise("Only * stands for other characters. Type a plain part of the name, such as invoice or .pdf.")
 	}
+	if len(s.request.Args) > 1 {
+		return model.Advise("Each word must be in the name, so try fewer words. For a time, add --before TIME.")
+	}
 	return model.Advise("Try a shorter part of the name. The search doesn't cover links, databases, or the contents of files.")
 }
 
 // adviseOnMatches returns the advice below the files. If there are few versions, each gets a button.
 func (s *nameSearch) adviseOnMatches(isCut bool) model.Advice {
-	next := model.Advise("A restore unpacks into a new directory, and changes no live file.")
+	next := model.Advise("Choose a version. Its restore unpacks it into a new directory, and changes no live file.")
 	if isCut {
 		next = next.And(model.Advise("To narrow the search, type more of the name, or add --node HOST, --of DIRECTORY or --before TIME."))
 	}
@@ -237,7 +240,7 @@ func (s *nameSearch) labelOf(file model.FoundFile, version model.FileVersion) st
 		label += " " + source.Quoted(path.Base(string(file.Path)))
 	}
 	if len(file.Versions) > 1 {
-		label += " from " + s.day(version.Last)
+		label += " from the backup of " + s.day(version.Last)
 	}
 	return label
 }

@@ -44,11 +44,14 @@ func readNamePattern(args []string) (namePattern, error) {
 }
 
 // looseSpellings returns a Perl pattern for the bytes of a text in any case, with the option /i for ASCII. A letter with an accent also
-// matches as a Mac writes it, and in Latin-1. restic prints U+FFFD for a byte of Latin-1.
+// matches as a Mac writes it, and in Latin-1. restic prints U+FFFD for a byte of Latin-1. ß and ss stand for each other.
 func looseSpellings(text string) string {
 	var pattern strings.Builder
-	for _, r := range norm.NFC.String(text) {
+	for _, r := range strings.ReplaceAll(norm.NFC.String(text), "ss", "ß") {
 		forms := append(strings.Split(lookalikes[r], ""), string(r))
+		if r == 'ß' {
+			forms = append(forms, "ss")
+		}
 		if r >= utf8.RuneSelf {
 			forms = append(forms, encodingsOf(unicode.ToLower(r))...)
 			forms = append(forms, encodingsOf(unicode.ToUpper(r))...)

@@ -142,18 +142,18 @@ func effectOfRestore(r model.Request) model.Effect {
 	mayNameContainer := r.Has(flagServer) && !postgresClusterName.MatchString(r.Flag(flagServer))
 	mayChangeContainer := r.Has(flagBeside) && mayNameContainer
 	mayMove := r.Has(model.FlagNode) || mayChangeContainer
-	if isBeside(r) && !mayMove && !r.Has(flagUndo) {
+	if IsBeside(r) && !mayMove && !r.Has(flagUndo) {
 		return model.Change
 	}
 	return model.Destroy
 }
 
-// isBeside reports whether a request sets a database or a file beside the live one.
-func isBeside(r model.Request) bool { return r.Has(flagBeside) || r.Has(flagFile) }
+// IsBeside reports whether a request sets a database or a file beside the live one.
+func IsBeside(r model.Request) bool { return r.Has(flagBeside) || r.Has(flagFile) }
 
 // MayNameOwnHost reports whether the effect of a request depends on whether its --node is the backup's own host.
 func MayNameOwnHost(r model.Request) bool {
-	restoresBeside := r.Operation == archives.RestoreSource && isBeside(r)
+	restoresBeside := r.Operation == archives.RestoreSource && IsBeside(r)
 	return restoresBeside && r.Has(model.FlagNode) && !searchesAll(r)
 }
 

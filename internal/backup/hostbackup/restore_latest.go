@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strings"
 
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/model"
@@ -127,6 +128,11 @@ func refuseNoCandidate(c model.Cluster, name string) error {
 	next := archives.SeeBackups(c)
 	if name != "" {
 		next = model.Advise("--of takes a database or a path. For one table, name its database, and add --beside.").And(next)
+	}
+
+	mayBePartOfName := name != "" && !strings.Contains(name, "/") && len(c.Sources) > 0
+	if mayBePartOfName {
+		next = model.AdviseTo("find a file with that name", archives.FindCommand(c.Name, name)).And(next)
 	}
 	return model.Refuse(next, "@%s has no verified backup of %s", c.Name, cmp.Or(name, "a source"))
 }

@@ -11,7 +11,7 @@ type Compression int
 const (
 	// Gzip is for a host that lacks zstd. In a dump of PostgreSQL, pg_dump does that compression itself.
 	Gzip Compression = iota
-	// Zstd is several times as fast, and makes smaller files. The program zstd reads both kinds of files.
+	// Zstd is several times as fast. The program zstd reads both kinds of files.
 	Zstd
 )
 

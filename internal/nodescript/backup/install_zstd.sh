@@ -1,5 +1,5 @@
 #: name alsbot-install-zstd
-# Installs zstd, which makes the host's backups faster and smaller.
+# Installs zstd, which makes the host's backups faster.
 . backup/parts/common.sh
 . backup/parts/install.sh
 

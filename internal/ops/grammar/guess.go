@@ -500,7 +500,9 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 	// A command on backups (asSeries) takes a path with --file, or the name of the backed-up data, such as a database, with --of.
 	namesFile := takesFlag(op, flagFile) && onlyPath(names) != ""
 	namesSeries := takesFlag(op, "of") && len(names) == 1
-	backsUpKnownData := syn.names == harmless && namesSeries && around.Knows != nil && around.Knows(names[0])
+	namesKnownData := namesSeries && around.Knows != nil && around.Knows(names[0])
+	namesPath := namesSeries && onlyPath(names) != ""
+	backsUpKnownData := syn.names == harmless && (namesKnownData || namesPath)
 	switch {
 	case takesRun && s.runID != "":
 		add(s.runID)

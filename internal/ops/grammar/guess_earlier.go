@@ -46,7 +46,12 @@ func (p *parser) guessEarlier(words []word, around Surroundings) (Guess, bool) {
 	if ignored := slices.Concat(unplaced, unused, s.dropped, foreignFlags); len(ignored) > 0 {
 		return refused(next, "Nothing started, because alsbot would have to ignore %q", s.spelled(ignored[0]))
 	}
-	return refused(offerFind(op, guessed.req, s, names, around).And(next.WithOffers(command)), "Nothing started")
+
+	// A word that names no known database gets no button for a restore of that database.
+	if find := offerFind(op, guessed.req, s, names, around); !find.Empty() {
+		return refused(find.And(model.Advise("If it is a database, type %s.", command)), "Nothing started")
+	}
+	return refused(next.WithOffers(command), "Nothing started")
 }
 
 // takeEarlierTime finds the longest run of words that is a time in the past. It returns the value for --before that includes the backups

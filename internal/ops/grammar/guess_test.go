@@ -84,6 +84,9 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"find -rf":                           "",
 		"restore k3v9t2abcd /etc/hosts":      "",
 
+		"backup /srv/Up":            "offers backups take --of /srv/Up",
+		"restore invoice last week": "offers backups find invoice",
+
 		"restore yesterday":                    "offers backups restore latest --before 2027-01-09",
 		"restore yesterday's backup of shop":   "offers backups restore latest --before 2027-01-09 --of shop",
 		"restore yesterday --of shop --beside": "offers backups restore latest --before 2027-01-09 --beside --of shop",
