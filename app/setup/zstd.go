@@ -12,8 +12,8 @@ import (
 // hostsLackingZstd returns the hosts that setup has just inspected, and that have no zstd.
 func (s *Setup) hostsLackingZstd() (names []string) {
 	for _, h := range s.preview.Config.Hosts {
-		lacksZstd := slices.ContainsFunc(s.options.Servers, func(server change.Server) bool { return server.ID() == h.ID() && server.LacksZstd })
-		if lacksZstd {
+		lacksZstd := func(server change.Server) bool { return server.ID() == h.ID() && server.LacksZstd }
+		if slices.ContainsFunc(s.options.Servers, lacksZstd) {
 			names = append(names, h.Name)
 		}
 	}

@@ -177,7 +177,8 @@ func (r race) backUpAndRestore() {
 		r.f.add(fmt.Sprintf("`backup` of %s, %d MiB", r.title, r.mebibytes), seconds, took)(
 			"`borgmatic create check`", r.timeBorgmatic("create check"), backupGoal)
 		if r.mebibytes == largeSize {
-			r.f.add("… its size, "+r.title, size, r.bytesIn("/var/backups/alsbot"))("borg's repository", r.bytesIn("/var/tmp/borg"), goal{})
+			beside := r.f.add("… its size, "+r.title, size, r.bytesIn("/var/backups/alsbot"))
+			beside("borg's repository", r.bytesIn("/var/tmp/borg"), goal{})
 		}
 
 		beside := r.f.add(fmt.Sprintf("`restore` of %s, %d MiB", r.title, r.mebibytes), seconds, r.timeRestore())
@@ -200,7 +201,9 @@ func (r race) backUpWhileBusy() {
 		n.Run(`systemd-run -q --unit visitors --uid postgres -p StandardError=truncate:/var/tmp/rates \
 			pgbench -n -f /var/tmp/page.sql -c $((2 * $(nproc))) -j "$(nproc)" -T 3600 -P 1 shop`)
 		work()
-		rate, err := strconv.ParseFloat(n.Run(`systemctl stop visitors; awk '/^progress/ { sum += $4; n++ } END { print sum / n }' /var/tmp/rates`), 64)
+
+		mean := n.Run(`systemctl stop visitors; awk '/^progress/ { sum += $4; n++ } END { print sum / n }' /var/tmp/rates`)
+		rate, err := strconv.ParseFloat(mean, 64)
 		must(r.b, err)
 		return rate
 	}

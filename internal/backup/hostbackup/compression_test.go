@@ -12,7 +12,8 @@ var site = source.Part{Kind: source.Paths, Paths: []string{"/srv/site"}}
 
 // archiveOf returns a verified backup of site, with the size of its file and of its data.
 func archiveOf(file string, size, unpacked int64) backups.Archive {
-	return backups.Archive{Source: &site, File: site.Name(), Path: file, Size: size, Unpacked: unpacked, Files: "3", Verdict: backups.Verified}
+	return backups.Archive{Source: &site, File: site.Name(), Path: file, Size: size, Unpacked: unpacked, Files: "3",
+		Verdict: backups.Verified}
 }
 
 func TestWhichSizeIsSuspectWhenTheCompressionChanges(t *testing.T) {

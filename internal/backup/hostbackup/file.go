@@ -134,7 +134,8 @@ func backupsWithPath(r model.Request, c model.Cluster) (candidates []backups.Arc
 	case len(hosts) > 1:
 		find := model.AdviseTo("see which host has it", archives.FindCommand(c.Name, file))
 		find.Buttons = &model.Buttons{Text: find.Text} // The hosts keep their buttons.
-		return nil, "", model.Refuse(chooseHost(r, c, hosts).And(find), "%d hosts have backups that may have %s", len(hosts), source.Quoted(file))
+		return nil, "", model.Refuse(chooseHost(r, c, hosts).And(find),
+			"%d hosts have backups that may have %s", len(hosts), source.Quoted(file))
 	case len(ofOtherHosts) > 0:
 		r.Args = []string{ofOtherHosts[0].Run}
 		next := model.Advise("To take it from the newest backup of %s, type %s.", ofOtherHosts[0].Node,

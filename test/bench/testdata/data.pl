@@ -38,7 +38,8 @@ for (my ($number, $written) = (0, 0); $written < $amount; $number++) {
   my $folder = sprintf "%s/%03d", $where, $number / 50;
   make_path $folder;
   read $noise, my $photo, 50e3 + rand 500e3;
-  my %files = ("photo-$number.jpg" => $photo, "thumb-$number.jpg" => reverse(substr $photo, 0, 9000) . "", "invoice-$number.html" => text(900));
+  my $thumbnail = reverse substr $photo, 0, 9000;
+  my %files = ("photo-$number.jpg" => $photo, "thumb-$number.jpg" => $thumbnail, "invoice-$number.html" => text(900));
   for my $name (keys %files) {
     open my $file, ">", "$folder/$name" or die;
     print $file $files{$name};

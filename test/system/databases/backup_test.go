@@ -28,8 +28,8 @@ func spoil(n *hostbed.Node, filter string) { spoilPrograms(n, dumpers, filter) }
 func spoilPrograms(n *hostbed.Node, programs, filter string) {
 	n.Run(`for program in $2; do
 			[ -e $program.real ] || mv $program $program.real
-			printf '#!/bin/sh\ncase "$*" in -t* | -V | *\\ -d | *\\ -dc) exec %s "$@" ;; esac\nf=$(mktemp); %s "$@" >$f; size=$(wc -c <$f); { %s; } <$f' \
-				$program.real $program.real "$1" >$program
+			printf '#!/bin/sh\ncase "$*" in -t* | -V | *\\ -dc) exec %s "$@" ;; esac\n' $program.real >$program
+			printf 'f=$(mktemp); %s "$@" >$f; size=$(wc -c <$f); { %s; } <$f' $program.real "$1" >>$program
 			chmod 755 $program
 		done`, filter, programs)
 }

@@ -35,7 +35,8 @@ func (s site) banksAtWork(client, state string) {
 
 	for range 3 {
 		r := s.do("backup", runs.Succeeded)
-		n.Run(`$1 -e 'drop database if exists copy; create database copy'; zstdcat /var/backups/alsbot/*bank*-$2.sql.zst | $1 copy`, client, r.ID)
+		n.Run(`$1 -e 'drop database if exists copy; create database copy'
+			zstdcat /var/backups/alsbot/*bank*-$2.sql.zst | $1 copy`, client, r.ID)
 		s.equal("the bank, loaded by hand", mariadb(n, "copy", state), strings.ReplaceAll(before, "bank.", "copy."))
 	}
 	n.Run("systemctl is-active -q bank-writer; systemctl stop bank-writer")

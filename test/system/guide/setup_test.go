@@ -248,7 +248,8 @@ func TestSetupOnTheServerItself(t *testing.T) {
 	m.open("sudo alsbot backup @production").ends(1, advised)
 	m.script(advised+" --yes", 0, `\d - .*/opt/old`)
 	m.script("sudo alsbot do backup", 0)
-	if listed := m.machine.Run(`for copy in /srv/copies/alsbot-backup-*.tar.zst; do tar -tf "$copy"; done`); strings.Contains(listed, "alsbot/id_") {
+	listed := m.machine.Run(`for copy in /srv/copies/alsbot-backup-*.tar.zst; do tar -tf "$copy"; done`)
+	if strings.Contains(listed, "alsbot/id_") {
 		t.Error("a copy has the service's key")
 	}
 }

@@ -18,7 +18,8 @@ func TestSetupInstallsZstd(t *testing.T) {
 	web := m.server("web1")
 	web.Run("dpkg --purge zstd")
 
-	m.script("alsbot setup web1 --no-slack --copies /mnt/nas/alsbot --yes", 0, "install zstd on web1", "apt couldn't install zstd", "verified")
+	m.script("alsbot setup web1 --no-slack --copies /mnt/nas/alsbot --yes", 0,
+		"install zstd on web1", "apt couldn't install zstd", "verified")
 	web.Run("ls /var/backups/alsbot/*.tgz")
 
 	m.Publish(hostbed.Main, web.DebianUpdates("bookworm", "zstd")...)

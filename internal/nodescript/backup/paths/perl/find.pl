@@ -16,7 +16,12 @@ my (%files, %in_backup, %real_path, $id, @links, $has_more);
 $| = 1;
 
 sub character { my $character = chr hex shift; utf8::encode($character); $character }
-sub escaped { my $code = shift; length $code > 3 ? character(substr $code, 1) : length $code > 1 ? chr oct $code : $escapes{$code} // $code }
+sub escaped {
+	my $code = shift;
+	return character(substr $code, 1) if length $code > 3;
+	return chr oct $code if length $code > 1;
+	$escapes{$code} // $code;
+}
 sub unquoted { $_[0] =~ s/\\([0-7]{3}|u[0-9a-f]{4}|.)/escaped($1)/ger }
 
 sub matches {
