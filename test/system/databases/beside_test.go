@@ -42,7 +42,9 @@ func TestOneTableComesBackFromBesideTheLiveDatabase(t *testing.T) {
 	n.Run(dropShop + "\n" + dropBooks)
 	s.equal("the databases beside", psql(n, "shop", "select datname from pg_database where datname ~ 'beside'")+
 		mariadb(n, "mysql", "show databases like '%beside%'"), "")
-	s.do("restore shop --beside", runs.Failed, "backups restore latest --beside --of shop")
+	if answer := s.Say("restore shop --beside"); !strings.Contains(answer, "backups restore latest --beside --of shop") {
+		t.Errorf("a restore with a name in the place of an ID gets the answer %s", answer)
+	}
 
 	mariadb(n, "mysql", "drop user app")
 	psql(n, "shop", "drop owned by gone; drop role gone")

@@ -38,6 +38,7 @@ store() {
 # The shell reports only the last status of a pipe, so the command prints a line when it has succeeded.
 write_file() {
 	: >"$part"
+	# shellcheck disable=SC2086 # Both variables have several words.
 	$yielding $sha256 <"$part.sum" >"$temp/sum" &
 	summing=$!
 	said=$({ { "$@" && echo alsbot-dumped >&2; } | tee -- "$part.sum" | store; } 2>&1)
