@@ -150,11 +150,11 @@ func (s *fileSearch) nameOf(a backups.Archive) string {
 // whyNotSearched says why the search for a file couldn't look into a backup. seen contains the KEY=VALUE lines that the search printed.
 // spoiled describes the backup's missing or altered copies, and may be "".
 func (s *fileSearch) whyNotSearched(a backups.Archive, seen map[string]string, spoiled string) blocker {
-	switch {
+	switch seen["state"] {
 	// The configured path was a link at the time of the backup, and nothing shows where it led.
-	case seen["state"] == archives.SearchElsewhere:
+	case archives.SearchElsewhere:
 		return ledElsewhere(s.cluster, a, s.file)
-	case seen["state"] == searchForgotten:
+	case searchForgotten:
 		return blocker{why: "the repository doesn't have its snapshot"}
 	default:
 		return whyUnread(a, seen, spoiled)
