@@ -43,7 +43,8 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
 		"backups take": true, "backups restore": true, // These need plain hosts, on which test/system/databases kills their steps.
-		"os undo": true, // It needs plain hosts too. test/simulated/undo lets its steps fail.
+		"os undo":      true, // It needs plain hosts too. test/simulated/undo lets its steps fail.
+		"backups find": true, // It needs plain hosts too. test/system/databases gives it backups that it can't read.
 	}
 	known := map[string]model.Result{} // nothing changes the cluster, so each script runs once
 	texts := []string{

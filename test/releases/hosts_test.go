@@ -71,12 +71,13 @@ func TestPlainCopiesOutlastAnUpgrade(t *testing.T) {
 	}
 	stored, _ := s.cli("do", "backups --of /srv/shop --node web3 @web")
 	old := regexp.MustCompile(`(?m)^\W*([a-z0-9]{10}) `).FindStringSubmatch(stored)
-	before := copies("gz")
+	plainCopies := func() int { return copies("gz") + copies(".zst") }
+	before := plainCopies()
 	if old == nil || before == 0 {
 		t.Fatalf("the fixture has %d copies, and these backups:\n%s", before, stored)
 	}
 	s.onWeb("backup --node web2", "succeeded", "verified")
-	s.await("another plain copy", func() bool { return copies("gz") > before })
+	s.await("another plain copy", func() bool { return plainCopies() > before })
 
 	s.editConfig("[/srv/shop]}], fetch:",
 		scene.WithAgeKey(`[/srv/shop]}], age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key", fetch:`))
