@@ -3,10 +3,9 @@
 backup_file=$1 most=$2
 shift 2
 part=$temp/${backup_file##*/}
-trap 'rm -f -- "$part" "$part.sum"' EXIT
+trap 'rm -f -- "$part"' EXIT
 trap 'exit 143' TERM
 must directory touch -- "$part"
-must directory mkfifo -- "$part.sum"
 
 # Compression, the checksum and the read-back take most of the processor time, so they yield to the host's services.
 # They still get a share of a busy host, because a dump may hold locks while it waits for them.
@@ -35,20 +34,26 @@ store() {
 }
 
 # write_file COMMAND... writes the file from its beginning, and its checksum into $temp/sum.
-# The shell reports only the last status of a pipe, so the command prints a line when it has succeeded.
+# The shell reports only the last status of a pipe, so the command and store each print a line with their outcome.
+# The checksum gets the data through a descriptor, because a file server may have no named pipes.
 write_file() {
 	: >"$part"
 	# shellcheck disable=SC2086 # Both variables have several words.
-	$yielding $sha256 <"$part.sum" >"$temp/sum" &
-	summing=$!
-	said=$({ { "$@" && echo alsbot-dumped >&2; } | tee -- "$part.sum" | store; } 2>&1)
-	case $?:$said in
+	said=$({
+		{ { "$@" && echo alsbot-dumped >&2; } 5>&- | tee /dev/fd/5 | store 5>&-; echo "alsbot-stored=$?" >&2; } 5>&1 |
+			$yielding $sha256 >"$temp/sum"
+	} 2>&1)
+	summed=$?
+	stored=$(printf '%s\n' "$said" | sed -n 's/.*alsbot-stored=//p' | tail -n 1)
+	said=$(printf '%s\n' "${said%alsbot-stored=*}")
+
+	case $stored:$said in
 	0:*alsbot-dumped) notes "$said" ;;
 	3:*) fail room ;;
 	4:*) fail size ;;
 	*) fail dump "$said" ;;
 	esac
-	wait $summing || fail dump 'its checksum could not be computed'
+	[ $summed = 0 ] || fail dump 'its checksum could not be computed'
 	[ -s "$part" ] || fail damaged 'the file is empty'
 }
 
