@@ -129,7 +129,10 @@ func planFind(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 
 	var copySteps []model.Step
 	for _, a := range candidates {
-		why := whyUnlistable(r, c, a, rs, len(copySteps))
+		why := whyUnlistable(r, c, a, rs)
+		if !why.isSet() && isOnlyInCopies(a) && len(copySteps) == maxFindCopies {
+			why = blocker{"one search reads only " + strconv.Itoa(maxFindCopies) + " copies", searchOlder(r, c, candidates[0], a)}
+		}
 		p.Series = append(p.Series, model.SeriesWork{Node: a.Node, Backup: a.Run, Blocker: why.why, Fix: why.fix})
 
 		switch {
@@ -149,8 +152,8 @@ func planFind(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 // isOnlyInCopies reports whether a backup is an archive whose host no longer has an intact file.
 func isOnlyInCopies(a backups.Archive) bool { return archives.SnapshotOf(a) == nil && !a.OnNode() }
 
-// whyUnlistable says why a search leaves a backup out, or returns the zero value. copies counts the copies that it reads already.
-func whyUnlistable(r model.Request, c model.Cluster, a backups.Archive, rs model.Results, copies int) blocker {
+// whyUnlistable says why a search leaves a backup out, or returns the zero value.
+func whyUnlistable(r model.Request, c model.Cluster, a backups.Archive, rs model.Results) blocker {
 	switch contact, wasAsked := rs.Of(probe.ContactID, a.Node); {
 	case wasAsked && !contact.OK():
 		return blockerOf(contact)
@@ -165,16 +168,19 @@ func whyUnlistable(r model.Request, c model.Cluster, a backups.Archive, rs model
 		return blocker{why: "no usable copy is left"}
 	case !r.Has(flagCopies):
 		return blocker{"only a copy is left", model.OfferTo("search the copies too", withFlag(r, flagCopies, ""))}
-	case copies == maxFindCopies:
-		return blocker{"one search reads only " + strconv.Itoa(maxFindCopies) + " copies", searchOlder(r, c, a)}
 	default:
 		return blocker{}
 	}
 }
 
-// searchOlder offers to go on with a search at a backup that it left out.
-func searchOlder(r model.Request, c model.Cluster, leftOut backups.Archive) model.Advice {
-	older := archives.WithBefore(r, c, archives.JustAfter(c, leftOut))
+// searchOlder offers to go on with a search at a backup that it left out. newest is the newest backup of that search.
+func searchOlder(r model.Request, c model.Cluster, newest, leftOut backups.Archive) model.Advice {
+	before := archives.JustAfter(c, leftOut)
+	if newest.Taken().Before(before) { // All these backups are of one night, so --before would only repeat the search.
+		return model.Advise("To search the others, add --node HOST or --of DIRECTORY.")
+	}
+
+	older := archives.WithBefore(r, c, before)
 	return model.OfferTo("search the older backups", model.Typed(older.Command()))
 }
 

@@ -30,6 +30,8 @@ type nameSearch struct {
 	cluster model.Cluster
 	// records contains the backups of the plan by their IDs.
 	records map[string]backups.Archive
+	// newest is the first backup of the plan.
+	newest backups.Archive
 	// oldest is the time of the oldest backup that was searched.
 	oldest time.Time
 	// fix is the advice on the newest backup that wasn't searched, among those for which there is any.
@@ -42,6 +44,7 @@ func judgeFind(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 	for _, work := range p.Series {
 		s.records[work.Backup], _ = archives.Recorded(c, work.Backup) // The plan was made from this record.
 	}
+	s.newest = s.records[p.Series[0].Backup]
 
 	states := map[string]string{} // by backup
 	for _, res := range rs {
@@ -67,8 +70,7 @@ func judgeFind(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 
 	if older := int(prose.ParseBytes(p.Noted(notedOlder))); older > 0 {
 		last := s.records[p.Series[len(p.Series)-1].Backup]
-		fix := model.Advise("To search further back at once, add --node HOST or --of DIRECTORY.").And(searchOlder(r, c, last))
-		s.skip("", older, blocker{"one search reads only the newest " + strconv.Itoa(maxFindBackups), fix})
+		s.skip("", older, blocker{"one search reads only the newest " + strconv.Itoa(maxFindBackups), searchOlder(r, c, s.newest, last)})
 	}
 
 	s.complete()
@@ -161,7 +163,7 @@ func (s *nameSearch) skip(host string, count int, reason blocker) {
 func (s *nameSearch) whyNotListed(a backups.Archive, state string, res model.Result) blocker {
 	switch {
 	case state == listingLate:
-		return blocker{"the search ends after " + prose.Duration(findTime), searchOlder(s.request, s.cluster, a)}
+		return blocker{"the search ends after " + prose.Duration(findTime), searchOlder(s.request, s.cluster, s.newest, a)}
 	case state == searchForgotten:
 		return blocker{why: "the snapshot is no longer in the repository"}
 	case state != "" && archives.SnapshotOf(a) != nil:

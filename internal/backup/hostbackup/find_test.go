@@ -62,6 +62,7 @@ func TestFindNeverTakesAGapForNoMatch(t *testing.T) {
 	for day := range 305 {
 		many = append(many, backupOf(fmt.Sprint("b", day), files, day+1))
 	}
+	oneNight := []backups.Archive{backupOf("b1", folder("/srv/wiki"), 1), many[0]}
 	withCopy := []backups.Archive{many[0], backupOf("b1", files, 2, onlyCopy)}
 	withRetired := []backups.Archive{many[0], backupOf("b1", files, 2, retired)}
 
@@ -73,6 +74,7 @@ func TestFindNeverTakesAGapForNoMatch(t *testing.T) {
 		want    string
 	}{
 		{"late", many[:2], "backup=b0 searched\nbackup=b1 late\ndone=yes", model.Succeeded, `--before "Fri 2027-01-08 12:01 UTC"`},
+		{"late in one night", oneNight, "backup=b1 searched\nbackup=b0 late\ndone=yes", model.Succeeded, "To search the others, add"},
 		{"damaged", many[:2], "backup=b0 damaged\nbackup=b1 searched\ndone=yes", model.Succeeded, "backups verify b0"},
 		{"cut short", many[:2], "backup=b0 searched\nbackup=b1 searched", model.Failed, "incomplete"},
 		{"a copy", withCopy, "backup=b0 searched\ndone=yes", model.Succeeded, "--copies"},
