@@ -21,7 +21,7 @@ var undoCommand = definition{reply: call.offerUndo, effect: model.Read, op: mode
 	Summary: "offer the command that takes the last change back",
 	Listing: model.HelpListing{Topic: model.TopicRuns, Rank: 75, Text: "take the last change back"},
 	Detail: "This starts nothing. It finds the last change that can be undone, and offers the whole command for that. " +
-		"Such a change is an update, a restore that has replaced data, and on ALS a single patch or an added role.\n" +
+		"Examples are an update, and a restore that has replaced data.\n" +
 		"It searches the last 7 days, or os.undo_within if that is longer, and skips what is already undone. " +
 		"Without a cluster, it searches the clusters of the channel.",
 	Example: "undo @prod",
@@ -177,7 +177,7 @@ func nothingToUndo(searches []*undoSearch, named runs.Run) string {
 		}
 	}
 
-	text := "No recent change on " + prose.UpToThree(clusters) + " can be undone."
+	text := "No recent change on " + prose.Series(clusters) + " can be undone."
 	if last.ID != "" {
 		text += fmt.Sprintf(" The last change was `%s`, %s ago.", last.BriefWithoutTime(), prose.Age(time.Now(), last.Ended))
 	}
