@@ -89,15 +89,24 @@ func TestNoBackupLosesItsLastCopyInSilence(t *testing.T) {
 	play(t, site(1, fmt.Sprintf("%s, encrypt: false, fetch: %q, keep: {daily: 30}", shop, dir), nightly+reported), func(m team) {
 		m.Sleep(3 * day)
 		all := m.recorded()
-		for _, b := range all[:2] {
+		lose := func(b runs.Backup) {
 			m.loseOriginal(b)
 			m.must(os.Rename(b.Copies[0].Place, b.Copies[0].Place+".trash"))
 			m.Sleep(day)
 		}
-		m.told(1, "vanished")
-		m.told(1, "Nothing is left of 1 backup: "+all[0].Run)
+
+		const alert = `@web: \d cop\w+ ha\w+ vanished.* nothing is left of `
+		lose(all[0])
+		m.told(1, alert+"1 backup: "+all[0].Run)
+
+		lose(all[1])
+		both := "2 backups: " + all[0].Run + ", " + all[1].Run
+		m.told(1, alert)
+		m.told(1, alert+both)
+
 		m.Sleep(6 * day)
-		m.told(1, "more copies have vanished.*Nothing is left of 1 backup: "+all[1].Run)
+		m.matches(m.concerns(), both)
+
 		m.must(os.Rename(all[0].Copies[0].Place+".trash", all[0].Copies[0].Place))
 		m.Sleep(time.Hour)
 		m.do("backups rehearse "+all[0].Run, runs.Succeeded)
