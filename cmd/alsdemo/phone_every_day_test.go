@@ -29,6 +29,8 @@ func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 			f.become(scene.Ann, inWeb)
 			f.say("/als backup @web")
 			f.message("backups verified", "took ")
+			f.say("/als find index --node web1")
+			f.fitsOneScreen("1 file matches", name("find"))
 			f.say("/als os patch --node web1,web3")
 			f.message("Expect ", "Approve with a comment")
 			f.newestWith("Expect ", name("request"))
