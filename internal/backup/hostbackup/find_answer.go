@@ -210,7 +210,7 @@ func (s *nameSearch) adviseOnNoMatch() model.Advice {
 
 // adviseOnMatches returns the advice below the files. If there are few versions, each gets a button.
 func (s *nameSearch) adviseOnMatches(isCut bool) model.Advice {
-	next := model.Advise("Choose a version. Its restore unpacks it into a new directory, and changes no live file.")
+	next := model.Advise("A restore unpacks the version into a new directory, and changes no live file.")
 	if isCut {
 		next = next.And(model.Advise("To narrow the search, type more of the name, or add --node HOST, --of DIRECTORY or --before TIME."))
 	}
