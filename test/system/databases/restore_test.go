@@ -48,7 +48,7 @@ func TestALostHostComesBackFromEncryptedCopies(t *testing.T) {
 
 	id := ids(taken)
 	s.do("backups", runs.Succeeded, "No longer in the config: web2", id[shop]+" +web2 +shop .* alsbot")
-	s.do("restore "+id[shop], runs.Failed, "is from web2.*--node: web1")
+	s.do("restore "+id[shop], runs.Failed, "is from web2.*--node web1")
 	// All restores wait for their approvals at once. Only a second request for the same database ends with the start of the first.
 	series := []string{shop, wiki, "crm (PostgreSQL)", "crm (MariaDB)", "blog (MariaDB)", "/srv/site"}
 	restore := map[string]string{}

@@ -94,6 +94,43 @@ func TestAStackGoesToStagingWithItsDatabases(t *testing.T) {
 	s.equal("staging's own data", stage.Run("cat /opt/shop/media/logo")+stage.Run(query, "select to_regclass('deployed')"), logo)
 }
 
+func TestOneTreeInResticGoesToStaging(t *testing.T) {
+	sweep.Nightly(t)
+	s := resticSite{keys: t.TempDir(), copies: encryptedCopies(t), hosts: 1}
+	s.t = t
+	s.setPassword(resticPassword)
+	o := s.options(`restic: {repository: "/mnt/nas/restic/{HOST}", password: "{PASSWORD}"}, ` +
+		`sources: [{paths: /srv/photos, incremental: true}, {paths: /srv/films, incremental: true}]`)
+	o.Balancer = true
+	s.site = siteWith(t, o)
+
+	live, stage := s.web1, s.Nodes[1]
+	for _, n := range s.Nodes {
+		n.Run("mkdir -p /mnt/nas /srv/photos /srv/films; mount -t tmpfs -o size=400m nas /mnt/nas")
+		s.addRestic(n, "debian")
+	}
+	live.Run("echo old >/srv/photos/1.jpg; echo film >/srv/films/1.mp4")
+	stage.Run("echo test >/srv/photos/1.jpg")
+	s.byHand("restic init")
+	s.do("backup @web", runs.Succeeded)
+
+	live.Run("echo new >/srv/photos/1.jpg")
+	s.takesOnly("/srv/photos", "/srv/photos")
+	s.equal("the snapshots", s.snapshots(), "3")
+	s.hasLosses()
+
+	// Staging gets the password only after the approval, so it can't find out earlier that it lacks the repository.
+	const toStaging = "restore latest --of /srv/photos --replace --from web @edge"
+	s.onStaging(toStaging, runs.Failed, "repository")
+	s.equal("staging's photo", stage.Run("cat /srv/photos/1.jpg"), "test")
+
+	// The hosts of the test share no file server, so staging gets the repository's files.
+	stage.Write("/tmp/nas", live.Run("tar -cC /mnt/nas . | base64"))
+	stage.Run("base64 -d /tmp/nas | tar -xC /mnt/nas")
+	s.onStaging(toStaging, runs.Succeeded)
+	s.equal("production's photo", stage.Run("cat /srv/photos/1.jpg"), "new")
+}
+
 // Within one cluster too, nobody is asked to approve a restore that would wait for a dead host.
 func TestARestoreStopsIfOnlyADeadHostHasTheFile(t *testing.T) {
 	sweep.Nightly(t)
