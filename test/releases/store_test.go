@@ -118,6 +118,9 @@ func (r records) mayChange(l loss) bool {
 	case l.field == "": // the record is gone
 	case slices.Contains(rewritten, l.bucket):
 		return true
+	// Before 1.0.0, a plan had notes for its verdict. An ended run has that verdict, and loses the notes when it is next written.
+	case l.bucket == "runs" && strings.HasPrefix(l.field, ".plan.hints."):
+		return true
 	case l.bucket == "runs", l.bucket == "approvals":
 		var run record
 		return json.Unmarshal(r["runs"][l.key], &run) == nil && !run.ended()
