@@ -104,7 +104,7 @@ func TestASingleServerKeepsItsKeysOutAndComesBack(t *testing.T) {
 	m.leaksNothing()
 
 	// setup had written its archive into /home before the first backup, and the config excludes nothing.
-	const list = `for copy in /mnt/nas/alsbot/alsbot-backup-*; do alsbot backup decrypt "$copy" | tar -tz; done`
+	const list = `for copy in /mnt/nas/alsbot/alsbot-backup-*; do alsbot backup decrypt "$copy" | zstd -dcf | tar -t; done`
 	if files := m.machine.Run(list); !strings.Contains(files, "etc/shadow") || wrapped("etc/alsbot/|alsbot-keys").MatchString(files) {
 		t.Errorf("the backups have:\n%s", files)
 	}

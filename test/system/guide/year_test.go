@@ -194,8 +194,9 @@ func TestLaterChoicesAndMistakesInTheConfig(t *testing.T) {
 		t.Errorf("%d mails were sent:\n%s", m.mail.received.Load(), text)
 	}
 	m.machine.Run(`cd /tmp; tar -xf /home/ann/alsbot-keys-*.tgz; cmp etc/alsbot/config.yaml /etc/alsbot/config.yaml
-		for copy in /mnt/nas/alsbot/alsbot-backup-*.age; do alsbot backup decrypt --identity etc/alsbot/backup.key "$copy" | tar -tz; done |
-			grep -q index.html
+		for copy in /mnt/nas/alsbot/alsbot-backup-*.age; do
+			alsbot backup decrypt --identity etc/alsbot/backup.key "$copy" | zstd -dcf | tar -t
+		done | grep -q index.html
 		grep -q 'from=bot@example.org' "$1"; grep -q ping_private "$1"`, configFile)
 
 	// The service can't write below a directory that only root may enter, so the new config fails the check.
