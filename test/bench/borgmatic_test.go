@@ -181,6 +181,10 @@ func (r race) backUpAndRestore() {
 			beside("borg's repository", r.bytesIn("/var/tmp/borg"), goal{})
 		}
 
+		if r.name == "files" {
+			r.search()
+		}
+
 		beside := r.f.add(fmt.Sprintf("`restore` of %s, %d MiB", r.title, r.mebibytes), seconds, r.timeRestore())
 		n.Run(r.tidy)
 		if r.restoreOf == "" {
@@ -191,6 +195,13 @@ func (r race) backUpAndRestore() {
 		}
 		n.Run(r.tidy)
 	}
+}
+
+// search looks for a part of a file's name in the only backup. borg has an index of the names, and an archive has none.
+func (r race) search() {
+	took := timed(1, func() { r.mustSucceed(r.bot.Ask("backups find perl")) })
+	beside := r.f.add(fmt.Sprintf("`backups find` in %d MiB of files", r.mebibytes), seconds, took)
+	beside("`borgmatic list --find`", r.timeBorgmatic("list --find perl"), goal{})
 }
 
 // backUpWhileBusy measures how many queries a PostgreSQL that uses all cores still answers during its backup.
