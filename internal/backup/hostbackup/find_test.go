@@ -89,3 +89,24 @@ func TestFindNeverTakesAGapForNoMatch(t *testing.T) {
 		}
 	}
 }
+
+func TestFindReadsTenCopiesAndSaysHowToGoOn(t *testing.T) {
+	onlyCopy := func(a *backups.Archive) { a.Gone = "moved" }
+	var manyNights, oneNight []backups.Archive
+	for i := range 11 {
+		manyNights = append(manyNights, backupOf(fmt.Sprint("b", i), folder("/srv/shop"), i+1, onlyCopy))
+		oneNight = append(oneNight, backupOf(fmt.Sprint("b", i), folder(fmt.Sprint("/srv/site", i)), 1, onlyCopy))
+	}
+
+	r := model.Request{Operation: hostbackup.Find.Name, Args: []string{"a"}, Flags: map[string][]string{"copies": {""}}, Cluster: "web"}
+	for want, history := range map[string][]backups.Archive{"--before": manyNights, "--of DIRECTORY": oneNight} {
+		p, err := hostbackup.Find.Plan(r, clusterWith(history...), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if advice := p.Series[10].Fix.Text; len(p.Steps) != 10 || !strings.Contains(advice, want) {
+			t.Errorf("the search reads %d copies, and advises %q instead of %s", len(p.Steps), advice, want)
+		}
+	}
+}
