@@ -2,6 +2,7 @@ package hostbackup
 
 import (
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -210,7 +211,7 @@ func (s *nameSearch) adviseOnNoMatch() model.Advice {
 
 // adviseOnMatches returns the advice below the files. If there are few versions, each gets a button.
 func (s *nameSearch) adviseOnMatches(isCut bool) model.Advice {
-	next := model.Advise("A restore unpacks the version into a new directory, and changes no live file.")
+	next := model.Advise("Restore the version that you need. That unpacks it into a new directory, and changes no live file.")
 	if isCut {
 		next = next.And(model.Advise("To narrow the search, type more of the name, or add --node HOST, --of DIRECTORY or --before TIME."))
 	}
@@ -238,6 +239,9 @@ func (s *nameSearch) labelOf(file model.FoundFile, version model.FileVersion) st
 	label := "Restore"
 	if len(s.Files) > 1 {
 		label += " " + source.Quoted(path.Base(string(file.Path)))
+	}
+	if slices.ContainsFunc(s.Files, func(other model.FoundFile) bool { return other.Node != file.Node }) {
+		label += " on " + file.Node
 	}
 	if len(file.Versions) > 1 {
 		label += " from the backup of " + s.day(version.Last)

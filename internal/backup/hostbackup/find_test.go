@@ -110,3 +110,25 @@ func TestFindReadsTenCopiesAndSaysHowToGoOn(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSameFileOnTwoHostsGetsAButtonForEach(t *testing.T) {
+	r := model.Request{Operation: hostbackup.Find.Name, Args: []string{"index"}, Cluster: "web"}
+	c := clusterWith(backupOf("db1", folder("/srv/shop"), 1), backupOf("db2", folder("/srv/shop"), 1, onDB2))
+	p, err := hostbackup.Find.Plan(r, c, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var results model.Results
+	for _, step := range p.Steps { // Each backup has the name of its host as its ID.
+		res := step.Result()
+		res.Output = fmt.Appendf(nil, "backup=%[1]s searched\nfile=%[2]x f gone\nversion=3 2027-01-02T10:00:00Z %[1]s\ndone=yes\n",
+			step.Node, "/srv/shop/index.html")
+		results = append(results, res)
+	}
+
+	buttons := hostbackup.Find.Judge(r, c, p, results).Next.Buttons
+	if buttons == nil || strings.Join(buttons.Labels, ", ") != "Restore index.html on db1, Restore index.html on db2" {
+		t.Errorf("the buttons are %+v", buttons)
+	}
+}
