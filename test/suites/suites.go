@@ -65,6 +65,8 @@ func suites(packages packages, isNightly bool) []suite {
 		faults.lane, faults.jobs[0].target = last, "faults"
 		hosts = append(hosts, job{name: "databases-on-debian13", dirs: []string{"test/system/databases"}, tags: tags,
 			flags: []string{"-parallel=5", "-suite=trixie"}})
+		hosts = append(hosts, job{name: "stacks-on-debian13", dirs: []string{"test/system/stacks"}, tags: tags,
+			flags: []string{"-parallel=5", "-suite=trixie"}})
 	}
 	// A fix of the program voids every pass of a release check. So the suites that find the most faults come first.
 	all := []suite{

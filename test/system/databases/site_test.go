@@ -61,26 +61,7 @@ func (s site) do(command string, state runs.State, patterns ...string) runs.Run 
 
 func (s site) ends(id string, state runs.State, patterns ...string) runs.Run {
 	s.t.Helper()
-	r := s.End(id)
-	words := r.Why() + " " + r.Next.Text
-	if r.Verdict != nil {
-		words = r.Verdict.Summary + " " + r.Next.Text + "\n" + r.Verdict.Report
-	}
-	if r.Plan != nil {
-		for _, f := range r.Plan.Findings {
-			words += "\n" + string(f.Level) + ": " + f.Text + ". " + f.Fix.Text
-		}
-	}
-	s.t.Logf("%s: %s: %s", r.Text, r.State, words)
-	if r.State != state {
-		s.t.Fatalf("it should have ended as %s", state)
-	}
-	for _, pattern := range patterns {
-		if !regexp.MustCompile(pattern).MatchString(words) {
-			s.t.Errorf("nothing matches %s", pattern)
-		}
-	}
-	return r
+	return s.Ends(id, state, patterns...)
 }
 
 // ids returns the IDs of a run's verified backups, by the names of their series without the versions of servers.
@@ -172,8 +153,5 @@ func filesOf(n *hostbed.Node, dir string) string {
 // says runs alsbot's command line, whose output has to match a pattern.
 func (s site) says(pattern string, args ...string) {
 	s.t.Helper()
-	said, _ := s.Command(args...).CombinedOutput() // The exit status is part of the answer.
-	if !regexp.MustCompile(pattern).Match(said) {
-		s.t.Errorf("nothing matches %s in what `alsbot %s` prints:\n%s", pattern, args[0], said)
-	}
+	s.Prints(pattern, args...)
 }

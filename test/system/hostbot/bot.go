@@ -48,6 +48,8 @@ type Options struct {
 	InUse bool
 	// Balancer adds the cluster @edge. Its one host, lb1, is the last node of the bed.
 	Balancer bool
+	// Edge has more keys of that cluster, one a line.
+	Edge string
 	// Etcd has the endpoints of the store. Without any, the store is a file.
 	Etcd []string
 }
@@ -133,8 +135,18 @@ clusters:
 		text += "    " + line
 	}
 	if o.Balancer {
-		text += fmt.Sprintf("\n  - {name: edge, kind: hosts, user: %s, identity_file: %s, known_hosts: %s, channel: %s, "+
-			"hosts: [{name: lb1, address: %q}]}", hostbed.User, b.IdentityFile, b.KnownHosts, scene.Prod, b.Nodes[o.Hosts].Address)
+		text += fmt.Sprintf(`
+  - name: edge
+    kind: hosts
+    user: %s
+    identity_file: %s
+    known_hosts: %s
+    channel: %s
+    hosts: [{name: lb1, address: %q}]
+`, hostbed.User, b.IdentityFile, b.KnownHosts, scene.Prod, b.Nodes[o.Hosts].Address)
+		for line := range strings.Lines(o.Edge) {
+			text += "    " + line
+		}
 	}
 	return text + "\n" + o.Config
 }
