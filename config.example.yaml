@@ -86,6 +86,13 @@ clusters:
       # that names a CVE is a security update. Default: true.
       changelogs: true
 
+    # Updates of the images of Compose stacks, which `stacks update` installs. os.on_failure and
+    # os.undo_within apply to them too. ALS ignores this section. See docs/reference/stacks.md.
+    stacks:
+      # Stacks, services and images that alsbot neither checks nor updates: names, or patterns with
+      # * and ?. Default: none.
+      exclude: []           # e.g. [wiki, shop/db, "postgres:*"]
+
     # What alsbot backs up, where the backups go, and how long they stay.
     backup:
       # What the command `backup` saves on plain hosts. Without `on`, a source applies to every host.

@@ -8,9 +8,9 @@ import (
 	"alsbot/internal/backup"
 	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
 	"alsbot/jobs/groupread"
@@ -62,7 +62,7 @@ func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 	}
 
 	ofChannel := e.rights.ClustersOfChannel(ask.Origin.Channel)
-	mayImplyAnotherCluster := len(command.hosts()) > 0 || osupdates.IsUndo(command.req)
+	mayImplyAnotherCluster := len(command.hosts()) > 0 || ops.IsUndo(command.req)
 	if len(ofChannel) == 1 && command.err == nil && !mayImplyAnotherCluster {
 		return command
 	}
@@ -80,7 +80,7 @@ func (e *Engine) place(ctx context.Context, ask reply.Ask, text string) placed {
 
 	// An undo belongs to the cluster of the run that it names, in whichever channel it is typed.
 	withID := e.withNamedID(ctx, ask.By, candidates.where(isVisible))
-	if len(withID) == 1 && osupdates.IsUndo(withID[0].req) {
+	if len(withID) == 1 && ops.IsUndo(withID[0].req) {
 		return withID[0].asChosen()
 	}
 

@@ -175,9 +175,9 @@ func FixBeforeRestore(rs model.Results) model.Advice {
 }
 
 // FiguresBeforeRestore is the ComputeFigures of a restore. It returns the numbers for the step that gives the archive its name.
-func FiguresBeforeRestore(_ model.Request, c model.Cluster, rs model.Results) []int64 {
+func FiguresBeforeRestore(_ model.Request, c model.Cluster, p model.Plan, s model.Step, rs model.Results) []int64 {
 	c.History = model.History{}
-	return exportFigures(wholeExport, c, resultsBeforeRestore(rs))
+	return exportFigures(wholeExport, c, p, s, resultsBeforeRestore(rs))
 }
 
 // ArchiveBeforeRestore returns the backup that a restore took before it wiped the cluster. Its Path is empty if the export left no

@@ -226,7 +226,7 @@ func keepFigures(archive backups.Archive, stamp int64) []int64 {
 
 // exportFigures judges a new archive in the middle of its export, and returns the arguments for the step that renames it.
 // A verified archive gets the target's name, and a suspect one a name that ends in .suspect.tgz.
-func exportFigures(r model.Request, c model.Cluster, rs model.Results) []int64 {
+func exportFigures(r model.Request, c model.Cluster, _ model.Plan, _ model.Step, rs model.Results) []int64 {
 	archive, _ := newArchive(r, c, rs)
 	settle, _ := rs.Of(stepSettle, "")
 	return keepFigures(archive, prose.ParseBytes(model.KeyValues(settle.Output)["stamp"]))

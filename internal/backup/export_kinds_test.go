@@ -304,7 +304,7 @@ func TestExportSuspectBySaying(t *testing.T) {
 					opstest.Must(t, os.WriteFile(s.Argv[len(s.Argv)-1], good, 0o644))
 					rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(tt.said), Exit: tt.exit, Cut: tt.cut})
 				} else if !bad || s.Always {
-					r := opstest.RunScript(t, []string{"sh"}, s.WithFigures(op, req, c, rs))
+					r := opstest.RunScript(t, []string{"sh"}, s.WithFigures(op, req, c, model.Plan{}, rs))
 					rs, bad = append(rs, r), bad || !r.OK()
 				}
 			}
@@ -363,7 +363,7 @@ func TestExportWithoutModes(t *testing.T) {
 		case "kato":
 			opstest.Must(t, os.WriteFile(s.Argv[len(s.Argv)-1], holding(t, "export/x"), 0o600))
 		default:
-			r = opstest.RunScript(t, []string{"sh"}, s.WithFigures(op, req, c, rs))
+			r = opstest.RunScript(t, []string{"sh"}, s.WithFigures(op, req, c, model.Plan{}, rs))
 			r.Output = []byte(strings.NewReplacer("mode=drwx------", "mode=drwxrwxrwx", "mode=-rw-------", "mode=-rwxrwxrwx").Replace(string(r.Output)))
 		}
 		rs = append(rs, r)

@@ -54,7 +54,7 @@ func export(t *testing.T, shell []string, c model.Cluster, text string, kato fun
 			kato(s.Argv[len(s.Argv)-1])
 			rs = append(rs, model.Result{Key: s.Key, Step: s.Name, Node: s.Node})
 		default:
-			r := opstest.RunScript(t, shell, s.WithFigures(op, req, c, rs))
+			r := opstest.RunScript(t, shell, s.WithFigures(op, req, c, model.Plan{}, rs))
 			rs = append(rs, r)
 			failed = failed || !r.OK() && !s.Tolerate
 			for _, do := range then {

@@ -38,6 +38,7 @@ func (c Cluster) check(r *report, key string) {
 func (c Cluster) checkSharable(r *report, key string) {
 	c.checkRoll(r, key+".roll")
 	c.checkOS(r, key+".os")
+	c.Stacks.check(r, key+".stacks")
 	c.Approval.check(r, key+".approval")
 	if c.RunAs != "" {
 		r.checkLogin(key+".run_as", c.RunAs)

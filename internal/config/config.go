@@ -183,6 +183,8 @@ type Cluster struct {
 	Roll  Roll   `koanf:"roll" json:",omitzero"`
 	OS    OS     `koanf:"os" json:",omitzero"`
 
+	Stacks Stacks `koanf:"stacks" json:",omitzero"`
+
 	Approval   OwnApproval `koanf:"approval" json:",omitzero"`
 	Identities *Identities `koanf:"identities" json:",omitempty"`
 }

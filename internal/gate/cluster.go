@@ -185,7 +185,8 @@ func (q question) planDifference() string {
 		return "it would now leave out " + prose.Series(hosts)
 	}
 	onSameNode := func(a, b model.Step) bool { return a.Node == b.Node }
-	if ops.InstallsSoftware(q.run.Request) && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
+	mayShrink := ops.InstallsSoftware(q.run.Request) || shown.Images != nil
+	if mayShrink && !slices.EqualFunc(shown.Steps, current.Steps, onSameNode) {
 		return "other updates are waiting now"
 	}
 	return ""

@@ -5,6 +5,7 @@ import (
 
 	"alsbot/internal/config"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 )
@@ -108,7 +109,7 @@ func rescues(r runs.Run) bool {
 		return r.Plan.Roll != nil && r.Plan.Roll.Rescues
 	}
 
-	isImmediateUndo := osupdates.IsUndo(r.Request) && r.At.IsZero()
+	isImmediateUndo := ops.IsUndo(r.Request) && r.At.IsZero()
 	isAutomaticPatch := r.By == runs.System && osupdates.IsPatch(r.Request)
 	return isImmediateUndo || isAutomaticPatch
 }

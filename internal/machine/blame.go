@@ -211,6 +211,8 @@ type KeptSet struct {
 	Name string    `json:"name"`
 	Run  string    `json:"run"`
 	At   time.Time `json:"at"`
+	// IsOfImages is true for the images that a run of `stacks update` or `stacks undo` has tagged.
+	IsOfImages bool `json:"is_of_images,omitempty"`
 }
 
 // Keep records a kept set on the machine. It replaces an earlier run's set of the same name.

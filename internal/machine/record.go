@@ -53,6 +53,8 @@ type Item struct {
 	Procedure string `json:"procedure,omitempty"`
 	// OfRepair is true if the run was to put back what an automatic undo had taken off.
 	OfRepair bool `json:"of_repair,omitempty"`
+	// Repair is the command that a machine needs next, if the run left it out of service with other images of its stacks.
+	Repair string `json:"repair,omitempty"`
 	// CatchUp is the command with which that procedure last succeeded on other hosts, if this machine missed that run.
 	CatchUp string `json:"catch_up,omitempty"`
 	// Pending is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.

@@ -20,6 +20,8 @@ type State struct {
 	Reboot    RebootReading  `json:"reboot,omitzero"`
 	Processes ProcessReading `json:"processes,omitzero"`
 	Services  ServiceReading `json:"services,omitzero"`
+	Images    ImageReading   `json:"images,omitzero"`
+
 	// Modules contains the updates of modules that services haven't started with, the oldest first. Read it with ModuleUpdates, because
 	// release 1.4.0 stored only the last run for each service, in OldModules.
 	Modules    []ModuleUpdate    `json:"modules,omitempty"`
@@ -44,7 +46,7 @@ type State struct {
 	RolesDown       map[string]Spell `json:"roles_down,omitempty"`
 	// Undone contains the outages that an undo ended.
 	Undone Absences `json:"undone,omitempty"`
-	// Kept contains the sets of old packages that wait on the machine for an undo.
+	// Kept contains the sets of old packages and images that wait on the machine for an undo.
 	Kept []KeptSet `json:"kept,omitempty"`
 	// Nodes is set only for the core of an ALS cluster.
 	Nodes NodeReading `json:"nodes,omitzero"`
@@ -132,6 +134,9 @@ func (s *State) Merge(former State) {
 
 	if len(s.Services.Lasting) == 0 {
 		s.Services = former.Services
+	}
+	if s.Images.At.IsZero() {
+		s.Images = former.Images
 	}
 	if len(s.Nodes.Names) == 0 {
 		s.Nodes = former.Nodes

@@ -14,8 +14,8 @@ type Advice struct {
 	Text string `json:"text,omitempty"` // for people, with the commands in back-ticks
 	// Commands are the commands in Text, without back-ticks. They are for alsbot or for a node's shell.
 	Commands []string `json:"commands,omitempty"`
-	// Offers are commands of Commands that get a button: at most MaxOffers. The offers of a run are complete commands,
-	// and never have the effect Destroy. The offers of a refusal fill a form. An offered command is checked and approved
+	// Offers are commands of Commands that get a button: at most MaxOffers. The offers of a run are complete commands.
+	// One has the effect Destroy only if it is the last repair of a stack. The offers of a refusal fill a form. An offered command is checked and approved
 	// as if it was typed.
 	Offers []string `json:"offers,omitempty"`
 	// Reword is true if the same command would be refused again, so the person has to change it.

@@ -127,6 +127,8 @@ type Cluster struct {
 	Suspects Suspects `json:"suspects,omitzero"`
 	// Undoable is what was installed by the run that `os undo` names. It is read for each plan, and isn't stored.
 	Undoable Undoable `json:"-"`
+	// Images is set for an operation that sets Operation.Images.
+	Images Images `json:"-"`
 	// InList is true if the summary of a read is shown after the cluster's name in a list, without its report.
 	InList bool `json:"-"`
 	// Covered contains the nodes on which the run's sequence already did the same work, through another cluster.

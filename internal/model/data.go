@@ -20,6 +20,8 @@ type Data struct {
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive
 	// OpenItems contains what the machines still need, the most urgent first. `status` and `nodes` set it.
 	OpenItems []machine.ShownItem `json:"open_items,omitempty"`
+	// Images is set by the operations on Compose stacks.
+	Images *ImageResult `json:"images,omitempty"`
 	// Search is the answer to `backups find`.
 	Search *FileSearch `json:"search,omitempty"`
 	// Night contains the facts of a daily report.

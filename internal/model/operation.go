@@ -239,6 +239,8 @@ type Operation struct {
 	// Earlier is true if the operation needs the cluster's earlier archives in
 	// History, to compare a new one with.
 	Earlier bool
+	// Images is true if the operation is about the images of Compose stacks, and needs the cluster's Images and Sources.
+	Images bool
 	// Agent is true if the operation needs the cluster's Agent.
 	Agent bool
 
@@ -249,7 +251,7 @@ type Operation struct {
 	// LeavesPartialChange reports whether an interrupted step may leave the cluster half changed; nil stands for yes.
 	LeavesPartialChange func(Step) bool
 	// ComputeFigures returns the Figures of a step that has Weigh set, from the results of the steps before it.
-	ComputeFigures func(Request, Cluster, Results) []int64
+	ComputeFigures func(Request, Cluster, Plan, Step, Results) []int64
 	// ChooseLatest replaces `latest` in a request by the ID of a backup; nil stands for the cluster's last verified backup.
 	ChooseLatest func(Request, Cluster) (Request, error)
 	// AlignPlan returns the plan that approvers saw, with those details of a later plan that may differ without a new
@@ -260,6 +262,8 @@ type Operation struct {
 
 	// Checks returns the read-only probes that Plan needs; nil stands for none.
 	Checks func(Request, Cluster) ([]Step, error)
+	// FurtherChecks returns the probes that follow from the results so far; nil stands for none. It is called until all of them have run.
+	FurtherChecks func(Request, Cluster, Results) []Step
 	// Changelogs says which changelogs Plan and Judge need in History, after some results; nil stands for none.
 	Changelogs func(Request, Cluster, Results) changelog.Needs
 	// Rechecks returns the checks that have to run again once History contains those changelogs; nil stands for none.

@@ -77,6 +77,8 @@ type Plan struct {
 	OS *OSReading `json:"-"`
 	// Updates contains the packages of `os patch` with their old versions and their changelogs. The digest doesn't cover it.
 	Updates *changelog.Planned `json:"updates,omitempty"`
+	// Images is set by the operations on Compose stacks. The digest covers its changes through the steps and the facts.
+	Images *ImagePlan `json:"images,omitempty"`
 	// Roll is set for a guarded roll. Health then contains the probes that show whether nodes are healthy, each probe once.
 	Roll   *turn.Roll `json:"roll,omitempty"`
 	Health []Step     `json:"health,omitempty"`

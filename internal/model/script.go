@@ -49,7 +49,7 @@ var (
 	valueScripts = []string{"reboot-needed", "alsbot-boot-id", "alsbot-look", "alsbot-prepare", "alsbot-settle", "alsbot-keep",
 		"alsbot-put", "alsbot-same", "alsbot-read", "alsbot-file", "alsbot-backups", "alsbot-prune", "alsbot-report", "alsbot-agents",
 		"alsbot-newrelic", "alsbot-quota", "alsbot-storage", "alsbot-data", "alsbot-source",
-		"alsbot-missing-unpack", "alsbot-missing-put"}
+		"alsbot-missing-unpack", "alsbot-missing-put", "alsbot-images", "alsbot-stack-pull", "alsbot-stack-compare", "alsbot-stack-switch"}
 )
 
 // MarkerTest returns a function that recognizes the lines which a step prints for alsbot to parse, such as key=value lines. People aren't

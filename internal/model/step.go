@@ -137,9 +137,9 @@ func (s Step) Command() []string {
 
 // WithFigures returns a step that is about to begin, with its Figures: numbers that are appended to its command, such as a size.
 // If the step is marked with Weigh, its operation computes them from the results of the earlier steps.
-func (s Step) WithFigures(op Operation, r Request, c Cluster, rs Results) Step {
+func (s Step) WithFigures(op Operation, r Request, c Cluster, p Plan, rs Results) Step {
 	if s.Weigh && op.ComputeFigures != nil {
-		s.Figures = op.ComputeFigures(r, c, rs)
+		s.Figures = op.ComputeFigures(r, c, p, s, rs)
 	}
 	return s
 }

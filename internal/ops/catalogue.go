@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/ops/maintenance"
 	"alsbot/internal/ops/monitor"
 	"alsbot/internal/ops/roles"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/ops/storage"
 	"alsbot/internal/ops/undrain"
@@ -35,6 +36,9 @@ var Operations = model.Catalogue{
 	osupdates.Patch,
 	osupdates.Undo,
 	osupdates.Reboot,
+	stacks.Status,
+	stacks.Update,
+	stacks.Undo,
 	undrain.Undrain,
 	backup.ExportCluster,
 	backup.ExportNode,

@@ -2,17 +2,22 @@ package ops
 
 import (
 	"alsbot/internal/model"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/planning/judge"
 )
 
-// SoftwareOf returns the patches or package versions that a plan installs, reinstalls, reverts or forgets, sorted. It returns nil
-// for a plan that changes no software. Only the run's result says whether the plan was carried out.
+// SoftwareOf returns the patches, package versions or images that a plan installs, reinstalls, reverts or forgets, sorted. It returns
+// nil for a plan that changes no software. Only the run's result says whether the plan was carried out.
 func SoftwareOf(p model.Plan) (list []model.Software) {
 	if p.Operation == osupdates.Patch.Name {
 		return osupdates.PlannedPackages(p)
 	}
+	if p.Images != nil {
+		return p.Images.Software()
+	}
+
 	for _, name := range p.PatchNames() {
 		list = append(list, model.Software{Name: name})
 	}
@@ -54,3 +59,6 @@ func InstallsSoftware(r model.Request) bool {
 	isProcedure := r.Definition != ""
 	return !isProcedure && (r.Operation == alspatch.Install.Name || r.Operation == osupdates.Patch.Name)
 }
+
+// IsUndo reports whether a request takes back an update of packages or of images. Its first argument is the ID of that update.
+func IsUndo(r model.Request) bool { return osupdates.IsUndo(r) || stacks.IsUndo(r) }

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/model/source"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/work"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/records/clusterkeys"
@@ -246,6 +247,11 @@ func addBackup(tx store.Tx, r *Run, b Backup, offset time.Duration) error {
 		b.Of = r.ID
 		b.Selective = archives.IsSelective(r.Request)
 		b.Contents = strings.Join(r.Request.Args, " ")
+	}
+
+	// The backup in the turn of an update is the same as that of `backup --of STACK`.
+	if stacks.IsUpdate(r.Request) && b.Source != nil {
+		b.Operation, b.Contents, b.Selective = archives.TakeSources, "", true
 	}
 
 	// The path of a file contains its run's ID, so only an archive can replace an earlier backup.

@@ -251,7 +251,8 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 		}
 	}
 
-	recorders := []EndHook{recordReadings, recordChange, recordLeftovers, recordResults, renewAdvice, noteBackInService, continueRepair}
+	recorders := []EndHook{recordReadings, recordChange, recordLeftovers, recordResults, renewAdvice, noteBackInService, continueRepair,
+		continueImageUndo}
 	for _, record := range recorders {
 		if err := record(tx, r); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
@@ -339,7 +340,7 @@ func (r *Run) completes(item machine.Item, didWork bool) bool {
 	}
 
 	// A patch closes a failed undo even without work, because a repaired host may have nothing left to install.
-	canRepair := didWork || osupdates.IsPatch(r.Request)
+	canRepair := didWork || osupdates.IsPatch(r.Request) || stacks.IsUpdate(r.Request)
 	isRepaired := canRepair && r.repairs(item)
 	return isRedone || isRepaired || item.Command == itemCommand(r.Request)
 }

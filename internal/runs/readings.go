@@ -41,6 +41,11 @@ func recordReadings(tx store.Tx, r *Run) error {
 	if r.Verdict == nil {
 		return nil
 	}
+	if images := r.Verdict.Data.Images; images != nil {
+		if err := RecordImages(tx, r.Request.Cluster, images.Hosts); err != nil {
+			return err
+		}
+	}
 	if r.Effect == model.Read {
 		return RecordMachines(tx, r.Cluster, r.Verdict.Data)
 	}

@@ -7,6 +7,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
@@ -130,7 +131,7 @@ func renewAdviceOf(tx store.Tx, id string, rollbacks map[string]machine.Rollback
 	}
 
 	failed := outline.run()
-	if failed.Repair.Host == "" || failed.Repair.InProgress() {
+	if failed.Repair.Host == "" || failed.Repair.InProgress() || stacks.ChangesImages(failed.Request) {
 		return nil
 	}
 

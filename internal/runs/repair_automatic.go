@@ -40,7 +40,7 @@ func continueRepair(tx store.Tx, ended *Run) error {
 	next, hasNext := failedhost.Automatic(rollbacks, patch.ID, patch.brokenHosts(), taken)
 	switch {
 	case hasNext && ended.mayBeFollowed():
-		err = requestStep(tx, &patch, ended, next)
+		err = requestStep(tx, &patch, ended, requestFor(next))
 	case len(taken) == 0: // No repair began, so there is no outcome to record.
 		return nil
 	default:
@@ -54,6 +54,11 @@ func continueRepair(tx store.Tx, ended *Run) error {
 		*ended = patch
 	}
 
+	return storeRepair(tx, patch)
+}
+
+// storeRepair stores how far the automatic undo of a failed update has come, and has the update's message renewed.
+func storeRepair(tx store.Tx, patch Run) error {
 	if err := Post(tx, Outgoing{Kind: PostRun, Run: patch.ID}); err != nil {
 		return err
 	}
@@ -121,8 +126,7 @@ func (r *Run) brokenHosts() (hosts []string) {
 
 // requestStep creates the run for the next step in automatically undoing a failed patch, and lists it in patch. previous is the run that
 // just ended: the patch itself, or the step before. The new run takes that run's place in the queue, so no other change comes between.
-func requestStep(tx store.Tx, patch, previous *Run, action failedhost.Action) error {
-	req := requestFor(action)
+func requestStep(tx store.Tx, patch, previous *Run, req model.Request) error {
 	req.Reason = "run " + patch.ID + " has failed"
 	step := Run{
 		ID:      NewID(fmt.Sprint(patch.ID, "/undo/", len(patch.Repair.Steps))),

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/osupdates"
@@ -28,6 +29,8 @@ func recordSuspects(tx store.Tx, r *Run) error {
 
 	var recorders []EndHook
 	switch {
+	case stacks.ChangesImages(r.Request):
+		recorders = []EndHook{recordImageHolds, recordKeptImages, adviseImageRepair}
 	case osupdates.IsUndo(r.Request):
 		recorders = []EndHook{recordUndo, recordOldCode}
 	case r.State == Succeeded:

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
@@ -179,6 +180,8 @@ func (r *Run) repairs(item machine.Item) bool {
 
 	var repairable []string
 	switch {
+	case stacks.ChangesImages(r.Request):
+		repairable = []string{stacks.Update.Name, stacks.Undo.Name}
 	case osupdates.IsUndo(r.Request):
 		repairable = []string{osupdates.Patch.Name, osupdates.Undo.Name, osupdates.Reboot.Name, "restart"}
 	case osupdates.IsPatch(r.Request):

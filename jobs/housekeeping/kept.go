@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/apt"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/records/machinestore"
@@ -21,7 +22,7 @@ import (
 
 var stepExpire = model.StepID{Key: "os-expire", Label: "remove the kept packages"}
 
-// removeExpiredPackages removes the old package files that `os patch` kept on hosts for an undo, once they are older than os.undo_within.
+// removeExpiredPackages removes the old package files and images that hosts keep for an undo, once they are older than os.undo_within.
 // They stay while an update of their run is suspected of breaking a host. A host that doesn't answer is asked again next time.
 func (hk *Housekeeper) removeExpiredPackages(ctx context.Context, now time.Time) error {
 	isSuspect, err := hk.currentSuspects(ctx, now)
@@ -86,18 +87,16 @@ func (hk *Housekeeper) expireClusterPackages(ctx context.Context, c config.Clust
 
 	var steps []model.Step
 	for host, sets := range expired {
-		var names []string
-		for _, set := range sets {
-			names = append(names, set.Name)
-		}
-		steps = append(steps, stepExpire.Probe(host, apt.ExpireCommand(names)).Tolerated())
+		steps = append(steps, expiryOf(host, sets)...)
 	}
 
 	// The removals that succeeded are recorded in spite of an error.
 	results, probeErr := hk.prober.Probe(ctx, model.Cluster{Name: c.Name, Kind: model.HostsCluster}, steps)
 	recordErr := hk.st.Update(ctx, func(tx store.Tx) error {
 		for _, result := range results {
-			isRemoved := func(set machine.KeptSet) bool { return result.OK() && slices.Contains(expired[result.Node], set) }
+			isRemoved := func(set machine.KeptSet) bool {
+				return slices.Contains(expired[result.Node], set) && hasRemoved(result, set)
+			}
 			err := machinestore.Update(tx, machine.Name{Cluster: c.Name, Node: result.Node}, func(state *machine.State) {
 				state.Kept = slices.DeleteFunc(slices.Clone(state.Kept), isRemoved)
 			})
@@ -108,6 +107,34 @@ func (hk *Housekeeper) expireClusterPackages(ctx context.Context, c config.Clust
 		return nil
 	})
 	return errors.Join(probeErr, recordErr)
+}
+
+// expiryOf returns the steps that remove some sets of old packages and images from a host.
+func expiryOf(host string, sets []machine.KeptSet) (steps []model.Step) {
+	var packageSets, runsWithImages []string
+	for _, set := range sets {
+		if set.IsOfImages {
+			runsWithImages = append(runsWithImages, set.Run)
+		} else {
+			packageSets = append(packageSets, set.Name)
+		}
+	}
+
+	if len(packageSets) > 0 {
+		steps = append(steps, stepExpire.Probe(host, apt.ExpireCommand(packageSets)).Tolerated())
+	}
+	if len(runsWithImages) > 0 {
+		steps = append(steps, stacks.ExpireProbe(host, runsWithImages))
+	}
+	return steps
+}
+
+// hasRemoved reports whether the result of one of those steps shows that a set is gone.
+func hasRemoved(result model.Result, set machine.KeptSet) bool {
+	if set.IsOfImages {
+		return stacks.HasExpired(result, set.Run)
+	}
+	return result.Key == stepExpire.Key && result.OK()
 }
 
 // expiredSets returns, by host, the sets of old package files that patches kept for an undo and that may be deleted. They are older than
@@ -123,7 +150,8 @@ func (hk *Housekeeper) expiredSets(tx store.Tx, c config.Cluster, now time.Time,
 	mayRemove := map[string]bool{} // The key is the ID of the run that kept the sets.
 	for host, state := range states {
 		for _, set := range state.Kept {
-			if now.Sub(set.At) <= c.OS.UndoWithin {
+			mayBeRepair := set.IsOfImages && state.Left.IsOut()
+			if now.Sub(set.At) <= c.OS.UndoWithin || mayBeRepair {
 				continue
 			}
 

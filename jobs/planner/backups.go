@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/model/source"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/records/problemstore"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
@@ -385,7 +386,7 @@ func (p *Planner) recordBackups(ctx context.Context, cluster *model.Cluster, cha
 
 // nightlyOperations lists the operations of each night's backup. Their verdicts read only the backups that their plans name. If their
 // runs also kept the records of all other backups, those would fill half of the store.
-var nightlyOperations = []string{archives.TakeSources, backup.Fetch.Name, backup.Prune.Name}
+var nightlyOperations = []string{archives.TakeSources, backup.Fetch.Name, backup.Prune.Name, stacks.Update.Name}
 
 // keepBackupsForVerdict keeps a run's record small. The cluster's history is stored with the run, so it is reduced to the backups that
 // are needed to judge the run's outcome (the verdict). If a step produces a file, the records of earlier files are added.

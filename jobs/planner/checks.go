@@ -47,6 +47,9 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 		}
 	}
 
+	if seen, err = p.withFurtherChecks(ctx, op, r.Request, *cluster, seen); err != nil {
+		return nil, err
+	}
 	if seen, err = p.withChangelogs(ctx, op, r.Request, cluster, seen); err != nil {
 		return nil, err
 	}
@@ -68,6 +71,29 @@ func (p *Planner) runChecks(ctx context.Context, op model.Operation, r runs.Run,
 		if cluster.Busy, err = p.holder(ctx, r); err != nil {
 			return nil, err
 		}
+	}
+
+	return seen, nil
+}
+
+// withFurtherChecks runs the checks that follow from the results in seen, round by round. It returns seen with their results appended.
+func (p *Planner) withFurtherChecks(ctx context.Context, op model.Operation, req model.Request, c model.Cluster,
+	seen model.Results) (model.Results, error) {
+	for op.FurtherChecks != nil {
+		byNode := seen.ByNode()
+		pending := slices.DeleteFunc(op.FurtherChecks(req, c, seen), func(s model.Step) bool {
+			_, hasRun := byNode[s.Node].Find(s.Key, s.Node)
+			return hasRun
+		})
+		if len(pending) == 0 {
+			break
+		}
+
+		results, err := p.Prober.Probe(ctx, c, pending)
+		if err != nil {
+			return nil, err
+		}
+		seen = append(seen, results...)
 	}
 
 	return seen, nil

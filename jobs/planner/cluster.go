@@ -72,9 +72,11 @@ func (p *Planner) clusterOf(ctx context.Context, op model.Operation, r runs.Run)
 		cluster.Agent = agentSettings(p.Config.Monitoring.NewRelic)
 	}
 
-	if op.Archives {
+	if op.Archives || op.Images {
 		cluster.Sources = configured.Sources(c)
 		cluster.IsStaging = c.IsHosts() && configured.IsStaging(p.Config, c)
+	}
+	if op.Archives {
 		cluster.Ignore, cluster.MaxPause = c.Backup.Ignore, c.Backup.MaxPause
 		cluster.Recipients = c.Backup.AgeRecipients
 		cluster.Secrets = configured.Secrets(p.Config)
@@ -159,6 +161,10 @@ func (p *Planner) scheduleToOffer(op model.Operation, r runs.Run, c config.Clust
 
 	// In Slack, an offer is a button. The button must not bypass the schedule's --tested-on.
 	patching := p.patchSchedule(c)
+	if op.Images {
+		patching = configured.UpdateSchedule(p.Config, c)
+	}
+
 	choosesHosts := r.Request.Has(model.FlagNode) || r.Request.Has(model.FlagSkip)
 	hasButton := r.By.Source == runs.FromSlack && !choosesHosts
 	buttonWouldSkipTest := hasButton && patching.Request.Has(model.FlagTestedOn)

@@ -10,8 +10,8 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
-	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/planning/probe"
 	"alsbot/internal/runs"
@@ -122,11 +122,11 @@ func offerOtherHosts(op model.Operation, req model.Request, c model.Cluster, see
 
 	unreachable := plan.Findings[0].Subjects
 	takesSkip := takesFlag(op, model.FlagSkip)
-	isRoll := takesSkip && plan.Effect != model.Read && !op.Archives
+	isRoll := takesSkip && plan.Effect != model.Read && (!op.Archives || op.Images)
 
 	var offer model.Advice
 	switch {
-	case isRoll && !osupdates.IsUndo(req):
+	case isRoll && !ops.IsUndo(req):
 		offer = roll.OfferSkipOfDead(req, c, seen, unreachable)
 	case takesSkip:
 		offer = roll.OfferSkip(req, c, unreachable)

@@ -30,6 +30,7 @@ import (
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/ops/procedure"
 	"alsbot/internal/ops/roles"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/ops/work"
 	"alsbot/internal/patch/osupdates"
@@ -157,7 +158,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	}
 
 	installs := ops.InstallsSoftware(r.Request)
-	reviewsSuspects := installs || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name
+	reviewsSuspects := installs || stacks.IsUpdate(r.Request) || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name
 	if reviewsSuspects {
 		if err := p.ReviewSuspects(ctx, r); err != nil {
 			return model.Cluster{}, model.Plan{}, err
@@ -257,6 +258,9 @@ func (p *Planner) readAndPlan(ctx context.Context, op model.Operation, r runs.Ru
 	}
 
 	p.guardAdopted(op, r, cluster, &plan)
+	if err := p.recordPlannedImages(ctx, r, plan); err != nil {
+		return cluster, plan, err
+	}
 	if err := p.settleWithMachines(ctx, &cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
@@ -322,6 +326,12 @@ func (p *Planner) addRunState(ctx context.Context, op model.Operation, r runs.Ru
 
 	if osupdates.IsUndo(r.Request) {
 		if cluster.Undoable, err = p.undoable(ctx, r, *cluster); err != nil {
+			return err
+		}
+	}
+
+	if op.Images {
+		if err := p.addImages(ctx, r, cluster); err != nil {
 			return err
 		}
 	}
@@ -402,7 +412,7 @@ func (p *Planner) addApprovalTerms(ctx context.Context, r runs.Run, cluster mode
 
 	// A retry or an undo deals with an earlier run, so it needs no warning about what that run left half done.
 	continued := cluster.History.Rolls.Run
-	if osupdates.IsUndo(r.Request) {
+	if ops.IsUndo(r.Request) {
 		continued = r.Request.Arg(0)
 	}
 	return p.addWarnings(ctx, r, continued, plan)

@@ -39,6 +39,8 @@ func (p *Planner) storedSuspects(ctx context.Context) (itemsByCluster map[string
 func (p *Planner) ReviewSuspects(ctx context.Context, r runs.Run) error {
 	// Each cluster whose items could be read gets its review, whatever fails for the others.
 	itemsByCluster, err := p.storedSuspects(ctx)
+	err = errors.Join(err, p.reviewImageRepairs(ctx, r))
+
 	for _, cluster := range slices.Sorted(maps.Keys(itemsByCluster)) {
 		var due []machine.ClusterItem
 		for _, item := range itemsByCluster[cluster] {

@@ -11,7 +11,6 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
-	"alsbot/internal/ops/status"
 	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/planning/judge"
@@ -48,6 +47,10 @@ func (s staging) faultPeriod() time.Duration { return 2 * s.tested.For }
 // For a first plan, a version counts if it will have been tested for long enough by the run's time. Staging must answer for that.
 // For the check before the start, a version counts if it has been tested by now. If staging doesn't answer then, the records are used.
 func (p *Planner) readStaging(ctx context.Context, r runs.Run) (s staging, err error) {
+	if !ops.InstallsSoftware(r.Request) { // imageTest reads the test of images.
+		return s, nil
+	}
+
 	hasPlanWithWork := r.Plan != nil && len(r.Plan.Steps) > 0
 	s.isBound = r.Cluster.Tested != nil && hasPlanWithWork
 	starts := gate.StartsAt(r, time.Now(), p.Rules.GatePolicy(r))
@@ -271,8 +274,7 @@ func (p *Planner) readServicePackages(ctx context.Context, c model.Cluster, with
 
 // findCluster sets staging's cluster from the config and the store.
 func (p *Planner) findCluster(ctx context.Context, r runs.Run, s *staging) (err error) {
-	statusRun := runs.Run{Asked: r.Asked, Request: model.Request{Operation: status.Status.Name, Cluster: s.tested.On}}
-	s.cluster, err = p.clusterOf(ctx, status.Status, statusRun)
+	s.cluster, err = p.clusterForCheck(ctx, runs.Run{Asked: r.Asked}, s.tested.On)
 	return err
 }
 

@@ -114,7 +114,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 
 		alternative := osupdates.OfferUndo(c.Name, u.Last).Or(model.Advise("To see the latest runs, type %s.", c.Command("runs")))
 		isVisible := exists && p.Rights.ShowsRun(visible, named)
-		if err := requireUpdate(id, named, isVisible, alternative); err != nil {
+		if err := requireUpdate(id, named, isVisible, osupdates.Patch.Name, alternative); err != nil {
 			return err
 		}
 
@@ -161,15 +161,16 @@ func (p *Planner) addUpdates(u *model.Undoable, c model.Cluster, named runs.Run,
 
 // requireUpdate refuses a run that can't be undone. A run that the person may not see gets the same refusal as a run that doesn't exist.
 // alternative is the advice that leads to another run.
-func requireUpdate(id string, r runs.Run, isVisible bool, alternative model.Advice) error {
+func requireUpdate(id string, r runs.Run, isVisible bool, operation string, alternative model.Advice) error {
 	show := model.Typed("run " + id)
 	switch {
 	case !isVisible:
 		return model.Refuse(alternative, "there is no run %s", model.Code(id))
 	case r.OnGroup():
 		return model.Refuse(model.Advise("Name the run of one cluster. To list them, type %s.", show), "run %s was for a group of clusters", id)
-	case !osupdates.IsPatch(r.Request):
-		return model.Refuse(alternative, "run %s was %s, and only `os patch` can be undone", id, model.Code(r.Request.Operation))
+	case r.Request.Operation != operation || r.Request.Definition != "":
+		return model.Refuse(alternative, "run %s was %s, and this command undoes only %s",
+			id, model.Code(r.Request.Operation), model.Code(operation))
 	case !r.State.Final():
 		return model.Refuse(model.Advise("Wait for its end, or type %s.", model.Typed("cancel "+id)), "run %s hasn't ended yet", id)
 	}

@@ -13,7 +13,6 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
-	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
 )
 
@@ -148,7 +147,7 @@ func checkSchedulable(sched config.Schedule, req model.Request, op model.Operati
 	case ops.InstallsSoftware(req) && req.Has(model.FlagLike):
 		return fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"use --tested-on, or request it once with --at", sched.Command)
-	case op.Name == osupdates.Undo.Name && op.Definition == "":
+	case ops.IsUndo(req):
 		return fmt.Errorf("%q takes back one run, so it can't be scheduled: remove the schedule, and see os.on_failure", sched.Command)
 	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return fmt.Errorf("a schedule starts by its cron line, without approval: write %q", req.Plain().Command())

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"alsbot/internal/model"
+	"alsbot/internal/ops"
 	"alsbot/jobs/policy"
 )
 
@@ -16,7 +17,8 @@ func (f Finder) stagesBefore(cluster string) (stages []string) {
 	byTests := map[string][]string{}
 	byTestsOrGroups := map[string][]string{}
 	for _, schedule := range f.Config.Schedules {
-		if r, err := policy.ScheduledRun(f.Config, f.Commands, schedule); err == nil && IsTested(r.Request) {
+		r, err := policy.ScheduledRun(f.Config, f.Commands, schedule)
+		if err == nil && IsTested(r.Request) && ops.InstallsSoftware(r.Request) {
 			staging, _ := f.Config.Cluster(r.Request.Flag(model.FlagTestedOn))
 			byTests[schedule.Cluster] = append(byTests[schedule.Cluster], staging.Name)
 			byTestsOrGroups[schedule.Cluster] = append(byTestsOrGroups[schedule.Cluster], staging.Name)

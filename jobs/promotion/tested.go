@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/records/versionage"
 	"alsbot/internal/runs"
@@ -20,8 +21,11 @@ import (
 
 // IsTested reports whether a request installs only what another cluster has run, because it has --tested-on.
 func IsTested(req model.Request) bool {
-	return ops.InstallsSoftware(req) && req.Has(model.FlagTestedOn)
+	return takesTests(req) && req.Has(model.FlagTestedOn)
 }
+
+// takesTests reports whether a request's operation has the flag --tested-on.
+func takesTests(req model.Request) bool { return ops.InstallsSoftware(req) || stacks.IsUpdate(req) }
 
 // noSuchCluster returns the refusal of a --tested-on whose cluster doesn't exist, or is hidden from the requester.
 func noSuchCluster(name string) error {
@@ -32,7 +36,7 @@ func noSuchCluster(name string) error {
 func (f Finder) TestedProblem(req model.Request) error {
 	if !IsTested(req) {
 		for _, flag := range []string{model.FlagTestedFor, model.FlagWithUntestable} {
-			if ops.InstallsSoftware(req) && req.Has(flag) {
+			if takesTests(req) && req.Has(flag) {
 				return refuse(model.Advise("Add the cluster, as in --tested-on staging"), "--%s needs --tested-on", flag)
 			}
 		}

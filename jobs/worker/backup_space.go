@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/backup/copies"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
@@ -19,8 +20,8 @@ func (w *Worker) warnOfSpace(ctx context.Context, r runs.Run, results model.Resu
 	c, isConfigured := w.Config.Cluster(r.Request.Cluster)
 	files := recurringFiles(r, *v)
 	tookBackups := len(files) > 0 && v.Outcome == model.Succeeded
-	// A backup with --of has only a part of the files that the forecast needs.
-	if !isConfigured || !tookBackups || archives.IsSelective(r.Request) {
+	isPartial := archives.IsSelective(r.Request) || stacks.IsUpdate(r.Request) // The forecast needs the files of a whole night.
+	if !isConfigured || !tookBackups || isPartial {
 		return nil
 	}
 

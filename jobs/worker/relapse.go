@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/runs"
 	"alsbot/jobs/driver"
@@ -30,6 +31,11 @@ func trialsOf(steps []runs.StepRecord, restarted []string) (trials []string) {
 	for _, s := range steps {
 		if s.Step.Finishes && len(restarted) > 0 { // Such a step installs packages, and has an argument for each version.
 			trials = append(trials, s.Step.Argv...)
+		}
+
+		// An image meets other data on each host, so no host proves it for another.
+		if _, isSwitch := stacks.SwitchedBy(s.Step); isSwitch && len(restarted) > 0 {
+			trials = append(trials, "images on "+s.Step.Node)
 		}
 	}
 	return trials

@@ -11,13 +11,16 @@ import (
 
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
 	"alsbot/internal/model/turn"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/patch/suspect"
+	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/jobs/driver"
+	"alsbot/store"
 )
 
 // This file starts the turns of a guarded roll. roll.Fleet.Next chooses the node, and the gate decides whether any may go.
@@ -383,6 +386,10 @@ func (ro *rolling) hasNewFailure() bool {
 // stopIfSuspect stops the run at the host with the index next, if a host of another cluster has failed with one of the plan's updates
 // since the plan was made.
 func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
+	if ro.run.Plan.Images != nil {
+		return ro.stopIfHeld(ctx, next)
+	}
+
 	err := ro.readSuspects(ctx) // The updates that could be read stop the roll even after an error.
 	for _, update := range suspect.Among(*ro.run.Plan, ro.suspects) {
 		if update.Since.After(ro.run.Cluster.Now) {
@@ -391,6 +398,24 @@ func (ro *rolling) stopIfSuspect(ctx context.Context, next int) error {
 		}
 	}
 	return err
+}
+
+// stopIfHeld stops the run at the host with the index next, if one of the plan's images has been held back since the plan was made.
+func (ro *rolling) stopIfHeld(ctx context.Context, next int) error {
+	var holds map[string]machine.ImageHold
+	if err := ro.w.Store.View(ctx, func(tx store.Tx) (err error) {
+		holds, err = machinestore.ImageHolds(tx)
+		return err
+	}); err != nil {
+		return err
+	}
+
+	for _, image := range ro.run.Plan.Images.Software() {
+		if hold, isHeld := holds[image.Version]; isHeld && hold.Since.After(ro.run.Cluster.Now) {
+			return ro.stop(ctx, next, errors.New(hold.Clause(ro.run.Request.Cluster)+" ("+image.Name+")"))
+		}
+	}
+	return nil
 }
 
 // nodesDueForCheck returns the nodes whose health is checked before more hosts leave service. In a small or an ALS cluster, those are all.

@@ -196,7 +196,7 @@ func (w *Worker) carryOut(ctx context.Context, d *driver.Driver, r *runs.Run, i 
 		if err != nil {
 			return nil, err
 		}
-		s.Step = s.Step.WithFigures(r.Operation(), r.Request, r.Cluster, results)
+		s.Step = s.Step.WithFigures(r.Operation(), r.Request, r.Cluster, *r.Plan, results)
 	}
 
 	var exit executor.Exit

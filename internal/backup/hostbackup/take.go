@@ -207,11 +207,7 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	var checks []model.Step
 	for _, hostListing := range listings {
 		name := hostListing.hostRun.host
-		hostListing.addTo(&p, c, orphans)
-		if newSnapshots := hostListing.countSnapshots(); newSnapshots > 0 {
-			repo, _ := repositoryOn(c, name)
-			checks = append(checks, repo.checkAndForget(c, newSnapshots, isSelective))
-		}
+		checks = append(checks, hostListing.addWithCheck(&p, c, orphans, isSelective)...)
 		if !isSelective {
 			warnOfLeftSnapshots(&p, c, name, recorded[name])
 		}
@@ -229,6 +225,19 @@ func planTake(r model.Request, c model.Cluster, rs model.Results) (model.Plan, e
 	warnOfBlockers(&p, "No backup of")
 	p.Notes = append(p.Notes, p.DurationNote(c)...)
 	return p, nil
+}
+
+// addWithCheck adds all that one host backs up to a plan. If the host gets a new snapshot, it returns the check of its repository.
+func (l *listing) addWithCheck(p *model.Plan, c model.Cluster, orphans []backups.Archive, isSelective bool) []model.Step {
+	l.addTo(p, c, orphans)
+
+	newSnapshots := l.countSnapshots()
+	if newSnapshots == 0 {
+		return nil
+	}
+
+	repo, _ := repositoryOn(c, l.hostRun.host)
+	return []model.Step{repo.checkAndForget(c, newSnapshots, isSelective)}
 }
 
 // takesSnapshot reports whether a planned series gets a new snapshot of restic.

@@ -149,42 +149,47 @@ func shortNames(part source.Part) (names []string) {
 	return names
 }
 
-// limitTo leaves all series out of the host's backup that don't belong to a subject. The accounts of a server go with its databases,
-// because a restore needs them. Of the remarks, only those about these servers stay.
+// limitTo leaves all series out of the host's backup that don't belong to a subject. Of the remarks, only those about its servers stay.
 func (l *listing) limitTo(s subject) {
-	containers := []string{s.container}
-	// A database that has its own entry in backup.sources doesn't know its stack, so its container has to show that.
-	for _, ctr := range l.facts.containers {
-		if s.stack != "" && ctr.stack == s.stack {
-			containers = append(containers, ctr.name)
-		}
-	}
-
-	belongs := func(part source.Part) bool {
-		isOfStack := s.stack != "" && part.Stack == s.stack
-		isOfContainer := part.Container() != "" && slices.Contains(containers, part.Container())
-		return part.Name() == s.name || isOfStack || isOfContainer
-	}
-
-	var servers []source.Part
-	for _, work := range l.series {
-		if belongs(work.Part) && work.Part.Kind.HasServers() {
-			servers = append(servers, source.Part{Kind: work.Part.Kind, Server: work.Part.Server})
-		}
-	}
-
-	isOfServer := func(part source.Part) bool {
-		return slices.ContainsFunc(servers, func(server source.Part) bool { return server.Includes(part) })
-	}
+	isWanted := l.wants(s)
 
 	l.unwanted = map[string]bool{}
 	for _, work := range l.series {
-		isNeededForRestore := work.Part.Accounts && isOfServer(work.Part)
-		l.unwanted[work.Part.Name()] = !belongs(work.Part) && !isNeededForRestore
+		l.unwanted[work.Part.Name()] = !isWanted(work.Part)
 	}
 
 	l.remarks = slices.DeleteFunc(l.remarks, func(f model.Finding) bool {
 		server, isAboutServer := l.serverOfRemark[f.Text]
-		return !isAboutServer || !isOfServer(server)
+		return !isAboutServer || !l.usesServer(s, server)
+	})
+}
+
+// wants returns a function that reports whether the backup of a subject needs a part. The accounts of a server go with its databases,
+// because a restore needs them.
+func (l *listing) wants(s subject) func(source.Part) bool {
+	return func(part source.Part) bool {
+		isNeededForRestore := part.Accounts && l.usesServer(s, part)
+		return isNeededForRestore || l.belongs(s, part)
+	}
+}
+
+// belongs reports whether a part is a subject, or one of its databases.
+func (l *listing) belongs(s subject, part source.Part) bool {
+	isOfStack := s.stack != "" && part.Stack == s.stack
+	if part.Name() == s.name || isOfStack {
+		return true
+	}
+
+	// A database that has its own entry in backup.sources doesn't know its stack, so its container has to show that.
+	isInStack := func(ctr container) bool { return s.stack != "" && ctr.stack == s.stack && ctr.name == part.Container() }
+	isOfContainer := part.Container() == s.container || slices.ContainsFunc(l.facts.containers, isInStack)
+	return part.Container() != "" && isOfContainer
+}
+
+// usesServer reports whether a subject has a database on the server of a part.
+func (l *listing) usesServer(s subject, part source.Part) bool {
+	return slices.ContainsFunc(l.series, func(work model.SeriesWork) bool {
+		server := source.Part{Kind: work.Part.Kind, Server: work.Part.Server}
+		return work.Part.Kind.HasServers() && server.Includes(part) && l.belongs(s, work.Part)
 	})
 }

@@ -79,6 +79,17 @@ func readStartReport(output []byte) startReport {
 	return report
 }
 
+// completed returns what is known of a stack's start, with the user, the directory and the profiles that the script found.
+func (s startReport) completed(start source.Start) source.Start {
+	if !s.isRead {
+		return start
+	}
+
+	start.User, start.Home = s.user, s.home
+	start.Directory = s.directory
+	return start.WithProfiles(s.profiles)
+}
+
 // suspectVariables returns the unset variables that may keep the stack's files from starting it as it ran.
 // start.pl tried the likely values of HOME, USER and PWD, so those are to blame only if no other variable is.
 func (s startReport) suspectVariables() []string {
@@ -99,12 +110,7 @@ func (s startReport) suspectVariables() []string {
 // res is the result of the backup's step.
 func noteStart(a *backups.Archive, res model.Result) {
 	report := readStartReport(res.Output)
-	if report.isRead {
-		start := a.Source.Layout.Project.Start
-		start.User, start.Home = report.user, report.home
-		start.Directory = report.directory
-		a.Source.Layout.Project.Start = start.WithProfiles(report.profiles)
-	}
+	a.Source.Layout.Project.Start = report.completed(a.Source.Layout.Project.Start)
 
 	const commandNotFound = "127"
 	isRefused := report.refusalStatus != ""

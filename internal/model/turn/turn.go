@@ -76,6 +76,8 @@ type Roll struct {
 	Needed []string `json:"needed,omitempty"`
 	// First contains the hosts that get unproven versions. No other host gets a turn with work until they have passed.
 	First []string `json:"first,omitempty"`
+	// Trials contains, by host, the images that its turn brings. Two hosts don't get the same image at once until one has passed with it.
+	Trials map[string][]string `json:"trials,omitempty"`
 	// Elsewhere contains the nodes that another cluster drained, and that stay drained after their turns.
 	Elsewhere []string `json:"elsewhere,omitempty"`
 	// Alone contains the nodes that run steps for the turns of others, such as a load balancer. No other turn runs during theirs.

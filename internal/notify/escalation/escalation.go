@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/cause"
+	"alsbot/internal/ops"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
@@ -32,7 +33,7 @@ type Decision struct {
 	Due bool
 }
 
-// IsRepairStep reports whether alsbot started a run by itself to repair the damage of a bad update. Such a run is an `os undo`, or a patch
+// IsRepairStep reports whether alsbot started a run by itself to repair the damage of a bad update. Such a run is an undo, or a patch
 // that follows another run.
 func IsRepairStep(r runs.Run) bool {
 	if r.By != runs.System {
@@ -40,7 +41,7 @@ func IsRepairStep(r runs.Run) bool {
 	}
 
 	isFollowUpPatch := osupdates.IsPatch(r.Request) && r.After != ""
-	return osupdates.IsUndo(r.Request) || isFollowUpPatch
+	return ops.IsUndo(r.Request) || isFollowUpPatch
 }
 
 // After decides whether the end of a run is escalated, which means that people are called with a new message. That happens if a change that

@@ -98,7 +98,7 @@ func IsStaging(cfg *config.Config, c config.Cluster) bool {
 	}
 
 	for _, other := range cfg.Clusters {
-		for _, s := range Schedules(cfg, other, "os patch", "patch install") {
+		for _, s := range Schedules(cfg, other, "os patch", "patch install", "stacks update") {
 			staging, _ := cfg.Cluster(s.Request.Flag(model.FlagTestedOn))
 			if staging.Name == c.Name {
 				return true
@@ -140,4 +140,14 @@ func Stages(cfg *config.Config) map[string]model.Stage {
 	}
 
 	return stages
+}
+
+// UpdateSchedule returns the first schedule that updates all stacks of a cluster, or the zero value.
+func UpdateSchedule(cfg *config.Config, c config.Cluster) Schedule {
+	for _, s := range Schedules(cfg, c, "stacks update") {
+		if len(s.Request.Args) == 0 {
+			return s
+		}
+	}
+	return Schedule{}
 }

@@ -103,7 +103,7 @@ func (sim *Simulation) RunSteps(t *testing.T, req model.Request, plan model.Plan
 			continue
 		}
 
-		r := sim.Run(t, s.WithFigures(ops.OperationOn(sim.Cluster.Kind, req), req, sim.Cluster, rs))
+		r := sim.Run(t, s.WithFigures(ops.OperationOn(sim.Cluster.Kind, req), req, sim.Cluster, plan, rs))
 		rs = append(rs, r)
 		if !r.OK() && !s.Tolerate {
 			broken = true

@@ -285,6 +285,8 @@ func (l List) describe(items []machine.ShownItem) Statement {
 		s.OnlyShows = false
 	} else if otherRun := l.otherRunOnNode(g.first); otherRun != "" {
 		s.offerToShow("follow the run that is at work there", model.Typed("run "+otherRun))
+	} else if first := g.first; first.Repair != "" && first.Command != "" && !first.AtWork { // The command of a hidden cluster's run isn't shown.
+		s.offerTo("repair "+first.Node, model.Typed(first.Repair))
 	}
 
 	return s

@@ -68,9 +68,11 @@ func FleetOf(c model.Cluster, p model.Plan) Fleet {
 // The entries are "NAME=VERSION" for each new version, and also "boot with NAME=VERSION" if the node may reboot.
 // A node that gets no packages activates code that was installed earlier, so all such nodes share the entry "earlier updates".
 func untriedVersionsByNode(p model.Plan) map[string][]string {
-	// Nothing is tested if the plan has no updates, or if it only brings broken hosts back.
-	if p.Updates == nil || p.Roll.Rescues {
+	if p.Roll.Rescues { // The plan only brings broken hosts back.
 		return nil
+	}
+	if p.Updates == nil {
+		return p.Roll.Trials
 	}
 
 	mayReboot := map[string]bool{}

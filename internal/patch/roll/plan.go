@@ -48,7 +48,8 @@ type Work struct {
 	Compares bool
 	// OnlyTurns gives no turn to the other nodes that earlier runs left drained or unfinished.
 	OnlyTurns bool
-	// First, Unit and Accepted are those of turn.Roll.
+	// First, Trials, Unit and Accepted are those of turn.Roll.
+	Trials   map[string][]string
 	First    []string
 	Unit     string
 	Accepted map[string][]baseline.RestartRisk
@@ -108,6 +109,7 @@ func Plan(p *model.Plan, c model.Cluster, rs model.Results, w Work) {
 		LeftOut:     slices.Clone(w.Choice.LeftOut),
 		Command:     w.Choice.command,
 		Compares:    comparesBaselines || w.Unit != "",
+		Trials:      w.Trials,
 		Unit:        w.Unit,
 		Accepted:    w.Accepted,
 		Absences:    w.Choice.absences,

@@ -355,7 +355,8 @@ func failVerdict(v *model.Verdict, c model.Cluster, p model.Plan, rs model.Resul
 	v.Unseen = false
 	v.Idle = false
 
-	mayReboot := p.Roll == nil || p.Roll.Unit == "" // A roll that restarts a service reboots nothing.
+	restartsService := p.Roll != nil && p.Roll.Unit != ""
+	mayReboot := !restartsService && p.Images == nil
 	v.Account.Touched = whatWasTouched(Progress(p, rs), mayReboot)
 
 	v.Next = v.Next.Specific()

@@ -220,7 +220,12 @@ func stillLacking(c model.Cluster, rs model.Results, hosts ...string) (f model.F
 		}
 	}
 
-	fix := fixOfLoss(c, failedHosts, "").
+	repair := fixOfLoss(c, failedHosts, "")
+	if item, _ := c.History.Machines[host].Find(machine.Unfinished); item.Repair != "" {
+		repair = model.OfferTo("repair "+host, model.Typed(item.Repair))
+	}
+
+	fix := repair.
 		And(model.Advise("%s, type %s.", accept, model.Typed("acknowledge "+run))).
 		And(model.Advise("%s.", configHint(lost)))
 	return model.Finding{Level: model.Stop, Key: FindingUnhealthy, Subjects: []string{host},

@@ -93,5 +93,5 @@ func mayHaveChanged(s model.Step, r model.Result) bool {
 		return r.Reboot.State == turn.Ordered || r.Reboot.State == turn.Rebooted || isFailedProcedureStep
 	}
 	// A step with patience is repeatable too, because it runs until it ends as expected, but it may change things.
-	return !s.Repeatable || s.Patience > 0
+	return (!s.Repeatable && !s.Harmless) || s.Patience > 0
 }

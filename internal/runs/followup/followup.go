@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/runs"
 	"alsbot/store"
 )
@@ -37,7 +38,8 @@ func Made(r *runs.Run) Backups {
 	}
 
 	ids := runs.NewBackups(r)
-	if r.Request.Operation == archives.TakeSources && len(ids) > 0 { // One run copies all files.
+	takesSources := r.Request.Operation == archives.TakeSources || stacks.IsUpdate(r.Request)
+	if takesSources && len(ids) > 0 { // One run copies all files.
 		ids = []string{r.ID}
 	}
 	return Backups{maker: r, ids: ids}

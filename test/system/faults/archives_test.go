@@ -151,7 +151,7 @@ func (x *exporting) judgeAfter(archive []byte, said string, exit int) model.Verd
 				res.Trouble = err.Error()
 			}
 		default:
-			res = x.step(s.WithFigures(*x.op, x.req, x.cluster, results))
+			res = x.step(s.WithFigures(*x.op, x.req, x.cluster, model.Plan{}, results))
 		}
 		results = append(results, res)
 		bad = bad || !res.OK() && !s.Tolerate

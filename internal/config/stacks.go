@@ -1,0 +1,22 @@
+package config
+
+import (
+	"path"
+	"strings"
+)
+
+// Stacks limits what `stacks update` does on a cluster's hosts.
+type Stacks struct {
+	// Exclude contains patterns of stacks, services and images, as path.Match reads them.
+	Exclude []string `koanf:"exclude" json:",omitempty"`
+}
+
+// check checks the section `stacks` at key.
+func (s Stacks) check(r *report, key string) {
+	for i, pattern := range s.Exclude {
+		_, err := path.Match(pattern, "")
+		if err != nil || pattern == "" || strings.ContainsAny(pattern, " \t,") {
+			r.add(at(key+".exclude", i), `%s names no stack, service or image: write it like shop, shop/db or "postgres:*"`, shown(pattern))
+		}
+	}
+}
