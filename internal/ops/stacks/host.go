@@ -113,6 +113,11 @@ func readHost(c model.Cluster, name string, rs model.Results) *host {
 	}
 
 	containers := containersIn(res)
+	if !h.hasImagesOf(containers) {
+		h.unknown = "Docker doesn't describe the images of its containers"
+		return h
+	}
+
 	for _, project := range projects {
 		s := &stack{Stack: project, host: h, containers: containers[project.Name]}
 		s.readServices(c.Images.Exclude)
@@ -120,6 +125,19 @@ func readHost(c model.Cluster, name string, rs model.Results) *host {
 	}
 
 	return h
+}
+
+// hasImagesOf reports whether the listing has the image of each container. Otherwise such an image would pass for a built one.
+// Only the containerd store forgets an image that is in use, and there its ID is all that an update needs.
+func (h *host) hasImagesOf(byStack map[string][]container) bool {
+	for _, containers := range byStack {
+		for _, ctr := range containers {
+			if _, isListed := h.images[ctr.imageID]; !isListed && !h.hasSnapshotter {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // containersIn returns the containers of a listing, by stack.

@@ -65,7 +65,7 @@ sub image_with { my ($tag, $digest) = @_; id_of(repository_of($tag) . "\@$digest
 
 # images returns the facts of some images. The field content is equal for those that differ only in other architectures.
 sub images {
-  my $format = '{{.Id}} {{urlquery .Created}} {{urlquery (json .RootFS) (json .Config)}} {{urlquery (join .RepoDigests ",")}}';
+  my $format = '{{.Id}} {{urlquery .Created}} {{urlquery (json .RootFS) (json .Config)}} {{range .RepoDigests}}{{urlquery .}},{{end}}';
   my %number_of;
   map {
     my ($id, $created, $content, $digests) = @$_;
