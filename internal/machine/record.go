@@ -194,3 +194,6 @@ func (item Item) IsOfProcedure(name string) bool { return name != "" && item.Pro
 
 // IsOldService reports whether an item is about old code in the services of the operating system, and not in ALS roles.
 func (item Item) IsOldService() bool { return item.Kind == OldCode && item.ALS == nil }
+
+// AwaitsRepair reports whether an item says that its machine hasn't passed its checks since a run changed its images.
+func (item Item) AwaitsRepair() bool { return item.Kind == Unfinished && item.Repair != "" }

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/records/machinestore"
 	"alsbot/store"
 )
@@ -81,7 +82,13 @@ func noteBack(tx store.Tx, id string, now time.Time) error {
 		}
 	}
 
-	if err := amend(tx, id, func(r *Run) { r.Back = &Back{At: now, Nodes: nodes} }); err != nil {
+	if err := amend(tx, id, func(r *Run) {
+		r.Back = &Back{At: now, Nodes: nodes}
+		if stacks.ChangesImages(r.Request) { // Its advice was a repair of those nodes.
+			r.Repair.Host = ""
+			r.advise(model.Advice{})
+		}
+	}); err != nil {
 		return err
 	}
 	return Post(tx, Outgoing{Kind: PostRun, Run: id})

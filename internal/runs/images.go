@@ -170,6 +170,58 @@ func adviseImageRepair(tx store.Tx, r *Run) error {
 	return nil
 }
 
+// CloseImageRepair records that a host which awaited a repair is back at its baseline. A drained host stays drained. The runs that
+// left the host broken no longer offer their repair, which may be a restore that would now cost data.
+func CloseImageRepair(tx store.Tx, c model.Cluster, host string) error {
+	now := time.Now().UTC().Round(0)
+	var failedRuns []string
+	var next model.Advice
+
+	if err := machinestore.Update(tx, machine.Name{Cluster: c.Name, Node: host}, func(state *machine.State) {
+		if regained := state.Left.Baseline; regained != nil {
+			state.Services = state.Services.AfterTurn(regained.Required(c.Roll.Ignore), now)
+		}
+
+		for _, item := range state.Left.Items {
+			if item.AwaitsRepair() {
+				failedRuns = append(failedRuns, item.Run)
+			}
+		}
+
+		state.Left.CloseIf(machine.Item.AwaitsRepair)
+		for i := range state.Left.Items {
+			state.Left.Items[i].Repair = ""
+		}
+
+		if state.Left.Has(machine.Drained) {
+			next = model.OfferTo("put "+host+" back in service", c.Command("undrain", host))
+		}
+	}); err != nil {
+		return err
+	}
+
+	for _, id := range failedRuns {
+		if err := withdrawRepair(tx, id, host, next); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withdrawRepair gives a failed run other advice, if its advice is the repair of a host that works again.
+func withdrawRepair(tx store.Tx, id, host string, next model.Advice) error {
+	r, exists, err := Get(tx, id)
+	if err != nil || !exists || r.Repair.Host != host {
+		return err
+	}
+
+	r.Repair.Host, r.Next = "", next
+	if err := storeRepair(tx, r); err != nil {
+		return err
+	}
+	return noteBack(tx, id, time.Now())
+}
+
 // isOfImages reports whether an update or an undo of images has left a machine drained or unfinished.
 func isOfImages(item machine.Item) bool {
 	isOutOfService := item.Kind == machine.Drained || isUnfinishedTurn(item)
@@ -220,7 +272,7 @@ func concludeImageUndo(tx store.Tx, undo *Run) error {
 		update.Repair.Host = ""
 		update.Next = update.adviceAfterImageUndo()
 	case undo.Repair.Host != "":
-		text = cause + ", and the old image doesn't work either. " + prose.UpToThree(prose.Unique(names)) + " is down."
+		text = cause + ", and the old image doesn't work either. " + prose.UpToThree(prose.Unique(names)) + " stayed down."
 		update.Next = undo.Next
 	default:
 		text = cause + ", and couldn't be undone. " + prose.Sentence(undo.Why())

@@ -80,16 +80,11 @@ func (p *Planner) addUpdatedStacks(ctx context.Context, r runs.Run, c *model.Clu
 
 	for _, change := range c.Images.Updated {
 		isListed := slices.Contains(c.History.Rolls.FailedHosts, change.Host)
-		if !isListed && awaitsRepair(c.History.Machines[change.Host]) {
+		if !isListed && slices.ContainsFunc(c.History.Machines[change.Host].Items, machine.Item.AwaitsRepair) {
 			c.History.Rolls.FailedHosts = append(c.History.Rolls.FailedHosts, change.Host)
 		}
 	}
 	return nil
-}
-
-// awaitsRepair reports whether a machine hasn't passed its checks since a run changed its images.
-func awaitsRepair(record machine.Record) bool {
-	return slices.ContainsFunc(record.Items, func(item machine.Item) bool { return item.Kind == machine.Unfinished && item.Repair != "" })
 }
 
 // imageTest reads the health and the stacks of the cluster that a run's --tested-on names. It returns nil without that flag.
@@ -180,7 +175,7 @@ func (p *Planner) reviewImageRepairs(ctx context.Context, r runs.Run) error {
 	err := p.Store.View(ctx, func(tx store.Tx) error {
 		records, err := machinestore.Of(tx, r.Request.Cluster)
 		for host, record := range records {
-			if awaitsRepair(record) {
+			if slices.ContainsFunc(record.Items, machine.Item.AwaitsRepair) {
 				hosts = append(hosts, host)
 			}
 		}
@@ -208,8 +203,7 @@ func (p *Planner) reviewImageRepairs(ctx context.Context, r runs.Run) error {
 	return p.Store.Update(ctx, func(tx store.Tx) error { return closeRepairs(tx, r, c, hosts) })
 }
 
-// closeRepairs closes the items that await a repair on some hosts, unless another run has worked on the cluster since c was read.
-// A drained host stays drained.
+// closeRepairs records that some hosts have recovered, unless another run has worked on the cluster since c was read.
 func closeRepairs(tx store.Tx, r runs.Run, c model.Cluster, hosts []string) error {
 	holder, err := runs.Holder(tx, c.Name, r.ID)
 	if err != nil {
@@ -221,15 +215,9 @@ func closeRepairs(tx store.Tx, r runs.Run, c model.Cluster, hosts []string) erro
 	}
 
 	for _, host := range hosts {
-		if err := machinestore.Update(tx, machine.Name{Cluster: c.Name, Node: host}, func(state *machine.State) {
-			state.Left.CloseIf(func(item machine.Item) bool { return item.Kind == machine.Unfinished && item.Repair != "" })
-			for i := range state.Left.Items {
-				state.Left.Items[i].Repair = ""
-			}
-		}); err != nil {
+		if err := runs.CloseImageRepair(tx, c, host); err != nil {
 			return err
 		}
 	}
-
 	return nil
 }

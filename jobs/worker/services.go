@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/model"
 	"alsbot/internal/model/turn"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/records/machinestore"
@@ -225,7 +226,8 @@ func (l *lane) watchOf(comparison *runs.StepRecord, b baseline.Baseline) *baseli
 }
 
 // comparesAfterFailure reports whether step i, which compares a host's services with their state before the change, runs although an
-// earlier step failed. That is so after a refused reboot, a package that dpkg refused, or a failed restart during a repair.
+// earlier step failed. That is so after a refused reboot, a package that dpkg refused, a failed restart during a repair, or a stack
+// that didn't start.
 func comparesAfterFailure(r *runs.Run, steps []runs.StepRecord, i int) bool {
 	isOpenComparison := steps[i].Step.Turn.Phase == turn.Compare && steps[i].Ended.IsZero()
 	if !isOpenComparison || r.Cancel != nil {
@@ -239,7 +241,11 @@ func comparesAfterFailure(r *runs.Run, steps []runs.StepRecord, i int) bool {
 		onlyPackageRefused := osupdates.LeftDpkgWhole(s.Result())
 		// The comparison shows what the restart cost or brought back.
 		restartFailedInRepair := r.Plan.Roll.Rescues && osupdates.HasLostARestart(s.Result())
-		return onlyRebootFailed || onlyPackageRefused || restartFailedInRepair
+		// The comparison shows which containers are down, with their logs, also in the host's other stacks.
+		_, isSwitch := stacks.SwitchedBy(s.Step)
+		switchFailed := isSwitch && s.Exit != nil && s.HasFailed()
+
+		return onlyRebootFailed || onlyPackageRefused || restartFailedInRepair || switchFailed
 	})
 }
 

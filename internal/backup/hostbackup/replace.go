@@ -483,7 +483,14 @@ func (rp *replacer) upCommand() []string {
 	if !canUseCompose || project.IsDown {
 		return nil
 	}
-	return project.Command(a.Source.Stack, rp.targets.isStandalone, project.Up("-d")...)
+
+	// With `pull_policy: always`, a plain `up` would fetch the newest image, which may be the one that has spoiled the data.
+	// Compose 1 has neither that key nor the option.
+	options := []string{"-d"}
+	if rp.isOriginalHost() && !rp.targets.isStandalone {
+		options = append(options, "--pull", "missing")
+	}
+	return project.Command(a.Source.Stack, rp.targets.isStandalone, project.Up(options...)...)
 }
 
 // newestOfSeries returns the newest listed backup of a backup's series, or that backup itself if none is newer.

@@ -101,7 +101,8 @@ func (o *outcome) judge(change model.StackChange, hasPassed bool) {
 
 	if !res.OK() {
 		why, _ := failure.Why(res, failure.ExpectationOf(model.Step{}))
-		o.fail("Stack "+change.Stack+" didn't start on "+change.Host+": "+why.Reason, model.Advice{})
+		o.fail("Stack "+change.Stack+" didn't start on "+change.Host, model.Advice{})
+		o.verdict.Account.Cause = "Compose failed: " + why.Reason
 		result.IsBlamed = true
 	} else if hasPassed {
 		o.confirm(change)
@@ -212,6 +213,12 @@ func (o *outcome) conclude(verb string) {
 
 	for _, host := range roll.Failed(o.plan, o.results) {
 		o.blame(host)
+	}
+
+	// The roll quotes a log only for a failure that it explains itself.
+	if step, _ := roll.StoppedAt(o.plan, o.results); strings.HasPrefix(step.Key, stepSwitch.Key) {
+		compared, _ := roll.Compared(o.results, step.Node)
+		roll.QuoteJournal(v, compared.Services.Journal)
 	}
 }
 
