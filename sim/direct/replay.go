@@ -61,6 +61,9 @@ func (c *Cluster) do(ctx context.Context, cmd node.Command) int {
 	if !c.replays.Load() || len(cmd.Argv) < 4 || cmd.Argv[0] != "sh" || !slices.Contains(slices.Concat(aptScripts, lookScripts), cmd.Argv[3]) {
 		return c.Do(ctx, cmd)
 	}
+	if slices.Contains(lookScripts, cmd.Argv[3]) && c.HasDocker(cmd.Node) { // The list of containers has the time.
+		return c.Do(ctx, cmd)
+	}
 	select {
 	case <-time.After(cmd.Takes):
 		cmd.Takes = 0

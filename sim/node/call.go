@@ -56,7 +56,7 @@ func (c *Cluster) Do(ctx context.Context, cmd Command) int {
 		switch {
 		case name != "sh":
 			return s.shell(append([]string{"-c", `exec "$@"`, "sh"}, cmd.Argv...))
-		case namesOwn(args):
+		case namesOwn(args), mayPrintStacks(root, args):
 			return runTool(s, name, root, args)
 		}
 		return s.shell(args)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -9,11 +10,12 @@ import (
 	"alsbot/sim/postgres"
 )
 
-// guarded returns the commands that could patch or restart the machine on which the simulator runs. Every node has a simulated
-// one of each, first on its PATH. The node's directory sbin has only these.
+// guarded returns the commands that could patch or restart the machine on which the simulator runs, or reach its Docker. Every node
+// has a simulated one of each, first on its PATH. The node's directory sbin has only these.
 // On a plain host, the programs that could reach the real machine's PostgreSQL are guarded too.
 func guarded(plain bool) []string {
-	all := []string{"shutdown", "reboot", "poweroff", "halt", "systemctl", "sudo", "apt", "apt-get", "apt-mark", "dpkg"}
+	all := []string{"shutdown", "reboot", "poweroff", "halt", "systemctl", "sudo", "apt", "apt-get", "apt-mark", "dpkg",
+		"docker", "docker-compose"}
 	if plain {
 		return slices.Concat(all, postgres.Programs(), []string{"runuser"})
 	}
@@ -25,7 +27,7 @@ const bootIDFile = "/proc/sys/kernel/random/boot_id"
 // systemPaths are the beginnings of the paths that lead to a node's own files. The last three are the files by which a script
 // knows that it runs in a container, as the simulator itself may.
 var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "/proc/sys/net/",
-	"/boot/", "/run/docker.sock", "/usr/share/doc/$",
+	"/boot/", dockerSocket, "/var/lib/containerd", "/usr/share/doc/$",
 	"/var/cache/alsbot/", "/var/lib/dpkg/", "/var/log/dpkg.log", "/var/run/reboot-required", "/var/run/alsbot-restarted",
 	"/run/systemd/container", "/run/.containerenv", "/.dockerenv"}
 
@@ -33,11 +35,17 @@ var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "
 var systemDirs = []string{"/run/systemd/system", "/srv/shop", "/var/backups/alsbot", "/mnt"}
 
 // hostDirs are the further systemDirs of a plain host, in which backups and restores work.
-var hostDirs = []string{"/etc", "/var/www", "/var/tmp", "/var/backups", "/var/lib/postgresql", "/var/log/postgresql", "/usr/lib/postgresql"}
+var hostDirs = []string{"/etc", "/var/www", "/var/tmp", "/var/backups", "/var/lib/postgresql", "/var/log/postgresql", "/usr/lib/postgresql",
+	StacksDir}
 
 // confine rewrites a command before it runs on the server's node. Absolute paths of guarded commands, a PATH that begins with a
 // directory of the real machine, systemPaths, systemDirs and `cd -P /` then lead to the node's own.
 func (s *server) confine(command string) string {
+	// These paths begin with no slash: Docker's directory as seen from the root, and a stack's folder in a URL's query or in an archive.
+	command = strings.NewReplacer(" var/lib/docker/", " "+s.place+"/var/lib/docker/",
+		url.QueryEscape(StacksDir), url.QueryEscape(s.place+StacksDir),
+		"="+StacksDir[1:], "="+s.place[1:]+StacksDir).Replace(command)
+
 	return rewritePaths(command, func(before, path string) (insert string, skip int) {
 		for _, dir := range []string{"/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"} {
 			if name, found := strings.CutPrefix(path, dir); found && beginsWithWord(name, guarded(s.plain)) {
@@ -65,6 +73,21 @@ func (s *server) owns(path string) bool {
 		return !strings.HasPrefix(path, strings.Join(parts[:min(len(parts), 4)], ""))
 	}
 	return beginsWith(path, systemPaths) || beginsWithWord(path, systemDirs)
+}
+
+// confinedPerl returns the arguments for the real perl. A program that would connect to Docker's socket gets daemonSocket.
+// A program that reads the table of mounts finds a disk at StacksDir, because a restore works at the top of a stack's disk.
+func (t *tool) confinedPerl() []string {
+	args := slices.Clone(t.args)
+	for i, arg := range args {
+		if strings.Contains(arg, "use IO::Socket::UNIX") {
+			args[i] += "\n" + daemonSocket
+		}
+		if strings.Contains(arg, "my %filesystem;") && hasDocker(t.root) {
+			args[i] += "\n; $filesystem{q(" + t.root + StacksDir + `)} = "ext4";`
+		}
+	}
+	return args
 }
 
 // setsSearchPath reports whether a text ends where the value of PATH begins, with or without a quotation mark.

@@ -22,6 +22,7 @@ import (
 //	update     stops|breaks|loops=SERVICE  an installation stops the service; or from then on it fails at each start; or it keeps crashing
 //	                                until the packages of those installations go back. Package.Bad does the same for one version
 //	site       STATUS|closed|hangs  what the site of a plain host answers
+//	registry   denied|limit|down    the registry of images refuses access; it has reached its limit of requests; it can't be reached
 //	apt        offline|fails|pretends  apt can't refresh its lists; an installation fails; one reports success and does nothing
 //	missing    yes                  bin/kato is gone: not found, status 127
 //	slow       DURATION             kato waits before every line
@@ -57,7 +58,7 @@ import (
 func faultNames() []string {
 	return []string{"down", "hang", "missing", "slow", "stall", "silent", "prompt", "pretend", "exit", "crash", "busy", "core-only",
 		"forget", "unknown-ok", "manifest", "fatal", "starting", "export", "import", "redeploy", "upgrade", "vanish", "relocate",
-		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart", "update", "site"}
+		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart", "update", "site", "registry"}
 }
 
 // named returns the value of a fault that is limited to this exact command.

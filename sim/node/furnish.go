@@ -55,9 +55,9 @@ func furnish(root, user string, plain bool) error {
 		}
 	}
 	delete(files, "usr/bin/kato")
-	// Only a script that names one of the node's own directories needs more
-	// than a shell.
-	files["usr/bin/sh"] = "#!/bin/sh\ncase $* in *" + strings.Join(ownPlaces(), "* | *") + "*) ;; *) exec /bin/sh \"$@\" ;; esac\n" +
+	// Only a script that names one of the node's own directories, or that may print those of stacks, needs more than a shell.
+	files["usr/bin/sh"] = "#!/bin/sh\ncase ${3-}:$* in *" + strings.Join(ownPlaces(), "* | *") + "*) ;;\n" +
+		scriptPrefix + "*) [ -S " + quote(root+dockerSocket) + " ] || exec /bin/sh \"$@\" ;;\n*) exec /bin/sh \"$@\" ;; esac\n" +
 		strings.TrimPrefix(files["usr/bin/sh"], "#!/bin/sh\n")
 	files["bin/sh"] = loginShell
 	files["usr/bin/ssh-keygen"] = quickKeygen

@@ -44,10 +44,14 @@ func isInUse(root string) bool {
 
 // daemonsOf returns the services that a node has, and its first process.
 func daemonsOf(root string) []daemon {
+	all := daemons()
 	if isInUse(root) {
-		return allDaemons()
+		all = allDaemons()
 	}
-	return daemons()
+	if hasDocker(root) {
+		all = append(all, dockerDaemon())
+	}
+	return all
 }
 
 func allDaemons() []daemon { return slices.Concat(daemons(), daemonsInUse()) }

@@ -19,6 +19,8 @@
 // through k.out, wait only through k.sleep, read the time from clock, and
 // change the state only through k.update.
 //
+// StartStack gives a plain host a stack of Docker Compose, whose images come from PublishImage.
+//
 // To add a fault, add a line in faults.go and check it with k.faults at the
 // place of its effect.
 package node

@@ -144,8 +144,8 @@ func reap(dir string) error {
 	return nil
 }
 
-// docker answers `docker ps -q`: a DEA that runs has a container of each app.
-func (t *tool) docker() int {
+// listApps answers `docker ps -q` on a node without stacks: a DEA that runs has a container of each app.
+func (t *tool) listApps() int {
 	dea := t.s.Nodes[t.node].Roles["dea"]
 	for i, app := range t.s.Data.Apps {
 		if dea != nil && dea.Now(clock()) == "RUNNING" && (dea.Restarts == 0 || t.value("redeploy") != app) {

@@ -75,6 +75,7 @@ func (c *Cluster) Restart(ctx context.Context, power Power, ip string, delay, bo
 				r.State = "FATAL"
 			}
 		}
+		s.Nodes[ip].Docker.startAll()
 		if fault == "unhealthy" {
 			s.Faults["unhealthy@"+ip] = "yes"
 		}

@@ -35,7 +35,7 @@ func daemons() []daemon {
 func libraries() map[string]string {
 	const dir = "/usr/lib/x86_64-linux-gnu/"
 	return map[string]string{"libc6": dir + "libc.so.6", "openssl": dir + "libssl.so.3", "zlib1g": dir + "libz.so.1",
-		"libxml2": dir + "libxml2.so.2", "php-cart": "/usr/lib/php/cart.so"}
+		"libxml2": dir + "libxml2.so.2", "libseccomp2": dir + "libseccomp.so.2", "php-cart": "/usr/lib/php/cart.so"}
 }
 
 const deleted = " (deleted)"

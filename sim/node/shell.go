@@ -2,7 +2,9 @@ package node
 
 import (
 	"bytes"
+	"encoding/hex"
 	"io"
+	"net/url"
 	"os"
 	"os/exec"
 	"slices"
@@ -33,19 +35,54 @@ func (t *tool) sh() int {
 		}
 	}
 	in := t.setting
-	out := &renamer{to: t.stdout, from: []byte(t.root + "/etc/"), by: []byte("/etc/")}
-	errs := out // one pipe keeps the order
+	var flush func()
+	in.stdout, flush = t.withOwnNames(t.stdout)
+	defer flush()
+
+	in.stderr = in.stdout // one pipe keeps the order
 	if !sameFile(t.stdout, t.stderr) {
-		errs = &renamer{to: t.stderr, from: out.from, by: out.by}
+		in.stderr, flush = t.withOwnNames(t.stderr)
+		defer flush()
 	}
-	in.stdout, in.stderr = out, errs
-	defer errs.flush()
-	defer out.flush()
 	return in.shell(args)
+}
+
+// withOwnNames returns a writer that gives /etc and StacksDir the names that a script has used. alsbot would back up no stack's folder
+// by its real path, which may be below /tmp. Scripts also print that path as in a URL's query, and in hexadecimal.
+func (t *tool) withOwnNames(to io.Writer) (w io.Writer, flush func()) {
+	var chain []*renamer
+	rename := func(from, by string) {
+		r := &renamer{to: to, from: []byte(from), by: []byte(by)}
+		chain, to = append(chain, r), r
+	}
+
+	rename(t.root+"/etc/", "/etc/")
+	if mayPrintStacks(t.root, t.args) {
+		realDir := t.root + StacksDir
+		rename(realDir, StacksDir)
+		rename(url.QueryEscape(realDir), url.QueryEscape(StacksDir))
+		rename(hex.EncodeToString([]byte(realDir)), hex.EncodeToString([]byte(StacksDir)))
+	}
+
+	return to, func() {
+		for _, r := range slices.Backward(chain) {
+			r.flush()
+		}
+	}
 }
 
 // ownPlaces returns what a script must name to need the tool sh.
 func ownPlaces() []string { return append([]string{procMounts}, ownDirs...) }
+
+// scriptPrefix begins the names of the scripts that may work on stacks.
+const scriptPrefix = "alsbot-"
+
+// mayPrintStacks reports whether the arguments of sh are those of a script whose output may have the paths of stacks. A shell that such
+// a script starts doesn't count, because the script itself needs the real paths.
+func mayPrintStacks(root string, args []string) bool {
+	isScript := len(args) > 2 && strings.HasPrefix(args[2], scriptPrefix)
+	return isScript && hasDocker(root)
+}
 
 func namesOwn(args []string) bool {
 	line := strings.Join(args, " ")

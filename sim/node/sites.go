@@ -23,7 +23,7 @@ func siteStatus(root string, f faults) string {
 // perl stands in for the two programs that ask a host's sites, and that read their error log. The real perl runs any other.
 func (t *tool) perl() int {
 	if len(t.args) < 2 || t.args[0] != "-" {
-		return t.fail(127, "perl: %s", syscall.Exec("/usr/bin/perl", append([]string{"perl"}, t.args...), t.inner()))
+		return t.fail(127, "perl: %s", syscall.Exec("/usr/bin/perl", append([]string{"perl"}, t.confinedPerl()...), t.inner()))
 	}
 	_, _ = io.Copy(io.Discard, os.Stdin) // The input is the program.
 	status := siteStatus(t.root, t.faults)

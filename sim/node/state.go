@@ -29,6 +29,8 @@ type State struct {
 	Config  map[string]any      `json:"config"` // component, then nested keys
 	Patches []*Patch            `json:"patches"`
 	Data    Data                `json:"data"`
+	// Registry contains the published images, the oldest first.
+	Registry []Image `json:"registry,omitempty"`
 	// Peers are hosts outside the cluster, by the name that its nodes use.
 	Peers   map[string]*Peer     `json:"peers,omitempty"`
 	Upgrade map[string]*Progress `json:"upgrade,omitempty"`
@@ -53,6 +55,7 @@ type Machine struct {
 	// Devices are volumes besides the node's own disk, by name.
 	Devices map[string]*Device `json:"devices,omitempty"`
 	Agents  []string           `json:"agents,omitempty"` // running monitoring agents, by process name
+	Docker  *Docker            `json:"docker,omitempty"` // nil without stacks
 }
 
 // Mount is one mounted filesystem of a node, at its path as the node's

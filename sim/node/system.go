@@ -64,19 +64,31 @@ func (t *tool) systemctl() int {
 		return 0
 	case len(words) > 0 && slices.Contains([]string{"show", "start", "try-restart", "restart", "daemon-reexec"}, words[0]):
 		return t.manageServices(words[0], words[1:])
-	case len(words) != 2 || words[0] != "is-active":
+	case len(words) < 2 || words[0] != "is-active":
 		return t.unsimulated()
 	}
-	switch unit := strings.TrimSuffix(words[1], ".service"); {
-	case !slices.Contains(units(t.root), unit):
-		t.say("inactive\n")
-		return 4
-	case t.failed(unit):
-		t.say("failed\n")
-		return 3
+
+	// The command succeeds if any of its units is active.
+	lowest := 4
+	for _, unit := range words[1:] {
+		state, status := t.activeState(strings.TrimSuffix(unit, ".service"))
+		if !slices.Contains(t.args, "-q") {
+			t.say("%s\n", state)
+		}
+		lowest = min(lowest, status)
 	}
-	t.say("active\n")
-	return 0
+	return lowest
+}
+
+// activeState returns what `systemctl is-active` prints for one unit, and its exit status.
+func (t *tool) activeState(unit string) (state string, status int) {
+	switch {
+	case !slices.Contains(units(t.root), unit):
+		return "inactive", 4
+	case t.failed(unit):
+		return "failed", 3
+	}
+	return "active", 0
 }
 
 // journalctl prints the journal of the service that -u or --unit names.
