@@ -68,12 +68,15 @@ func (s Step) MarkerTest() func(line []byte) bool {
 	case slices.Contains(aptScripts, scriptName):
 		return AptMarker.Match
 	case printsValues:
-		// People do see why= and done=, which say why a script stopped and how far it came.
-		return func(line []byte) bool { return valueMarker.Match(line) && !valueForPeople.Match(line) }
+		return IsValueMarker
 	}
 
 	return nil
 }
+
+// IsValueMarker reports whether a line is a key=value line that only alsbot reads. People do see why= and done=, which say why a script
+// stopped and how far it came.
+func IsValueMarker(line []byte) bool { return valueMarker.Match(line) && !valueForPeople.Match(line) }
 
 // ReadLimit is the time limit of a step that reads a whole archive.
 const ReadLimit = 6 * time.Hour

@@ -162,7 +162,7 @@ func (a answer) row() *model.Verdict {
 	verdict := a.verdict
 	data := verdict.Data
 	hasFigures := data.Roles != nil || data.Patches != nil || data.OS != nil || data.Maintenance != "" || data.Version != ""
-	data.OS = nil // It has an entry for each node.
+	data.OS, data.Images = nil, nil // They have an entry for each node.
 	if data.CVE != nil {
 		hasFigures = namesEachNode(*data.CVE) && len(verdict.Summary) <= maxRow
 		data.CVE = &model.CVEReading{ID: data.CVE.ID, Counts: data.CVE.Counts, RunsIn: data.CVE.RunsIn}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 
+	"alsbot/internal/model"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/runs"
 )
 
@@ -18,6 +20,12 @@ func withoutMarkers(r runs.Run, i int, from io.Reader) io.Reader {
 	if r.OnGroup() && isOSStatus {
 		// A step of a read on a group contains the output of all steps on one cluster, indented.
 		isMarker = func(line []byte) bool { return bytes.HasPrefix(line, []byte("  apt:")) }
+	}
+	if r.OnGroup() && stacks.IsStatus(r.Request) {
+		isMarker = func(line []byte) bool {
+			output, isIndented := bytes.CutPrefix(line, []byte("  "))
+			return isIndented && model.IsValueMarker(output)
+		}
 	}
 	// The step prints no markers.
 	if isMarker == nil {

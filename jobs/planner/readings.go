@@ -83,7 +83,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (model.Verdict
 // RecordReading records for monitoring what a run happened to read of a cluster: the data in d, and the restarts in kato's history.
 // run is the ID of that run, or "" for a read without a run.
 func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster, d model.Data, seen model.Results) error {
-	hasSoftware := d.OS != nil || d.Patches != nil || d.PackageInventory != nil
+	hasSoftware := d.OS != nil || d.Patches != nil || d.PackageInventory != nil || d.Images != nil
 	hasState := d.Roles != nil || d.Maintenance != ""
 	// OldCode lists the ALS roles that weren't restarted after a patch.
 	awaitsRestarts := len(c.History.OldCode) > 0
@@ -100,6 +100,11 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c model.Cluster
 		}
 		if err := report.RecordReading(tx, run, c, d); err != nil {
 			return err
+		}
+		if d.Images != nil {
+			if err := runs.RecordImages(tx, c.Name, d.Images.Hosts); err != nil {
+				return err
+			}
 		}
 
 		// Maintenance is empty if the run didn't read whether ALS is in maintenance mode.
