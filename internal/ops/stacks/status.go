@@ -78,7 +78,7 @@ type statusAnswer struct {
 
 	// These count the stacks, each once for every host.
 	stacks, waiting, unknown, current int
-	canUpdate                         bool
+	canUpdate, hasHold                bool
 }
 
 func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
@@ -116,6 +116,9 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	}
 	if answer.canUpdate {
 		update := model.Request{Operation: updateName, Args: r.Args, Cluster: c.Name, Flags: r.FlagsAmong(model.FlagNode, model.FlagSkip)}
+		if answer.hasHold { // An update that names a stack would install the images that are held back too.
+			update.Args = nil
+		}
 		v.Next = model.OfferTo("install the new images", c.ScheduleOr(model.Typed(update.Command()))).And(v.Next)
 	}
 
@@ -158,6 +161,7 @@ func (a *statusAnswer) add(host string, services []machine.ServiceImage) {
 
 		a.table = append(a.table, []string{host, svc.Name(), svc.Tag, cmp.Or(svc.Version, Short(svc.Digest())), stateWords[state]})
 		a.canUpdate = a.canUpdate || (state == machine.ImageWaiting && svc.Blocker == "")
+		a.hasHold = a.hasHold || svc.Blocker == machine.BlockedByHold
 
 		if svc.Why != "" {
 			reasons = append(reasons, prose.Capitalized(svc.Why))
