@@ -319,7 +319,7 @@ func (c candidate) beginsWithOwnID() bool {
 	if len(c.op.Params) == 0 {
 		return false
 	}
-	takesID := c.op.Params[0].Names == model.NamesBackup || c.op.Params[0].Names == model.NamesUpdate
+	takesID := slices.Contains([]model.Named{model.NamesBackup, model.NamesUpdate, model.NamesImageUpdate}, c.op.Params[0].Names)
 	hasID := c.req.Arg(0) != "" && c.req.Arg(0) != model.Latest
 	takesForeignBackup := c.op.AnyCluster && c.isALS()
 	return takesID && hasID && !takesForeignBackup

@@ -165,7 +165,7 @@ func (c clusterHealth) commandFor(line problem.Line) string {
 
 // isAboutWaitingPatches reports whether a problem is one that the last check for patches found.
 func isAboutWaitingPatches(line problem.Line) bool {
-	return line.Kind.Part() == problem.OfPatches && line.Kind != problem.OldCode
+	return line.Kind.Part() == problem.OfPatches && line.Kind != problem.OldCode && !line.IsAboutImages()
 }
 
 // isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
@@ -233,6 +233,7 @@ func (c clusterHealth) formButtons(card *card) (buttons []slack.BlockElement) {
 				commands = append(commands, string(part.Check))
 			}
 		}
+		commands = append(commands, string(c.health.List.CheckOfImages()))
 	}
 
 	offered := []string{action.HomeCommand(action.Status, c.Name), string(c.BackUp())}
@@ -294,6 +295,10 @@ func (c clusterHealth) healthLines(card *card) [][]span {
 		if summary, ok := c.patchesSummary(); ok {
 			addSummary(summary, c.health.Patches)
 		}
+	}
+
+	if summary := c.health.List.ImagesSummary(); summary != "" {
+		lines = append(lines, []span{card.text("Images: " + summary + ".")})
 	}
 
 	return lines

@@ -201,13 +201,14 @@ const (
 
 // listLabels contains the label of each kind of list in the form.
 var listLabels = map[model.Named]string{
-	model.NamesPatch:    "Patch",
-	model.NamesBackup:   "Backup",
-	model.NamesSchedule: "Schedule",
-	model.NamesRun:      wordRun,
-	model.NamesOpenRun:  wordRun,
-	model.NamesUpdate:   wordRun,
-	archives.NamesDump:  "Backup of the database",
+	model.NamesPatch:       "Patch",
+	model.NamesBackup:      "Backup",
+	model.NamesSchedule:    "Schedule",
+	model.NamesRun:         wordRun,
+	model.NamesOpenRun:     wordRun,
+	model.NamesUpdate:      wordRun,
+	model.NamesImageUpdate: wordRun,
+	archives.NamesDump:     "Backup of the database",
 }
 
 // The texts of requests with a start time.

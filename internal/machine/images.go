@@ -36,6 +36,11 @@ const (
 	ImageStopped  ImageState = "stopped"
 )
 
+// IsFollowed reports whether alsbot asks a registry about an image in this state.
+func (s ImageState) IsFollowed() bool {
+	return s == ImageCurrent || s == ImageWaiting || s == ImageUnknown || s == ImageUnasked
+}
+
 // ImageBlocker is the reason why `stacks update` leaves a waiting image alone.
 type ImageBlocker string
 

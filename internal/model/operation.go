@@ -72,13 +72,14 @@ type Named string
 
 // The things that arguments name. Nodes and roles need no entry, because their ValueKind identifies them.
 const (
-	NamesPatch    Named = "patch" // a patch that is not installed
-	NamesBackup   Named = "backup"
-	NamesRun      Named = "run"
-	NamesOpenRun  Named = "open run" // a run that hasn't ended
-	NamesUpdate   Named = "update"   // a run of `os patch` that installed packages
-	NamesSchedule Named = "schedule"
-	NamesCluster  Named = "cluster"
+	NamesPatch       Named = "patch" // a patch that is not installed
+	NamesBackup      Named = "backup"
+	NamesRun         Named = "run"
+	NamesOpenRun     Named = "open run"     // a run that hasn't ended
+	NamesUpdate      Named = "update"       // a run of `os patch` that installed packages
+	NamesImageUpdate Named = "image update" // a run of `stacks update`
+	NamesSchedule    Named = "schedule"
+	NamesCluster     Named = "cluster"
 )
 
 // Param is one positional argument of an operation.

@@ -48,6 +48,16 @@ func (r *Run) stackResults() []model.StackResult {
 	return r.Verdict.Data.Images.Stacks
 }
 
+// UpdatedStacks returns the stacks to which a run of `stacks update` gave new images, on the hosts that then passed their checks.
+func (r *Run) UpdatedStacks() (updated []model.StackResult) {
+	for _, s := range r.stackResults() {
+		if s.HasPassed && stacks.IsUpdate(r.Request) {
+			updated = append(updated, s)
+		}
+	}
+	return updated
+}
+
 // brokenStacks returns the stacks with which a host failed that was healthy before its turn.
 func (r *Run) brokenStacks() (broken []model.StackResult) {
 	for _, s := range r.stackResults() {

@@ -114,6 +114,10 @@ func describeChanges(tx store.Tx, day daily.Report) (lines []string, err error) 
 			installed = append(installed, software.Name)
 		}
 
+		for _, result := range entry.Updated {
+			installed = append(installed, result.Images...)
+		}
+
 		for _, s := range r.Steps {
 			if s.Reboot.State == turn.Rebooted {
 				rebooted = append(rebooted, model.NodeName(s.Step.Node))

@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/health/daily"
 	"alsbot/internal/health/report"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/patch/osupdates"
@@ -23,7 +24,10 @@ import (
 
 // shownInHealth contains the operations whose failure a cluster's health shows for as long as it matters: as an unknown state, as a
 // broken host, or as a missing copy.
-var shownInHealth = []string{status.Status.Name, osupdates.Status.Name, alspatch.Status.Name, osupdates.Undo.Name, backup.Fetch.Name}
+var shownInHealth = []string{
+	status.Status.Name, osupdates.Status.Name, alspatch.Status.Name, osupdates.Undo.Name, backup.Fetch.Name,
+	stacks.Status.Name, stacks.Undo.Name,
+}
 
 // isSettled reports whether the daily report needn't ask anybody to look at an unsuccessful run. That is so if somebody acknowledged it,
 // if a later run did its work, or if the report's section on the cluster's health shows what is still wrong.
@@ -97,9 +101,9 @@ func (rp *Reporter) addRepeatedWarning(day *daily.Report, r runs.Run, newest map
 	isSuperseded := func(old report.Run) bool { return old.By == entry.By && old.Cluster == entry.Cluster }
 	day.Lasting = slices.DeleteFunc(day.Lasting, isSuperseded)
 
-	// The cluster's health shows the warnings about updates, patches and roles, and lastingWarnings finds those in Verdict.Lasting.
+	// The cluster's health shows the warnings about updates, images and roles, and lastingWarnings finds those in Verdict.Lasting.
 	family := ops.OperationOf(r.Request).Family
-	isAboutUpdates := family == osupdates.Patch.Family || family == alspatch.Status.Family
+	isAboutUpdates := family == osupdates.Patch.Family || family == alspatch.Status.Family || family == stacks.Status.Family
 	isShownInHealth := isAboutUpdates || r.Request.Operation == status.Status.Name
 	if !r.Attention.Announced || isShownInHealth || r.Verdict.Lasting != "" {
 		return

@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/model/source"
 	"alsbot/internal/notify/alert"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/alspatch"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/skipped"
@@ -62,7 +63,7 @@ func setAttention(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run)
 			showUpdates(&r, health.List, replacesNext)
 
 			// The run's message shows these problems, so they need no alert of their own.
-			hasNewProblem, err := alert.Carry(tx, cfg, health.List.In(problem.OfPatches), isScheduled)
+			hasNewProblem, err := alert.Carry(tx, cfg, health.List.In(problem.OfPatches).WithoutImages(), isScheduled)
 			if err != nil {
 				return err
 			}
@@ -74,7 +75,8 @@ func setAttention(tx store.Tx, cfg *config.Config, c config.Cluster, r runs.Run)
 	}
 
 	if isScheduled {
-		if isAboutGoneDatabases(tx, cfg, c, r) {
+		// `stacks status` warns only of unknown images. The daily report shows those, and they get an alert if they last.
+		if stacks.IsStatus(r.Request) || isAboutGoneDatabases(tx, cfg, c, r) {
 			warnings = nil
 		}
 

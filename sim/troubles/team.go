@@ -225,3 +225,20 @@ func (m *Team) ReleaseAsVendor(name string) {
 		m.Must(m.Web.SetPackages(host, all))
 	}
 }
+
+// ImagesSchedule is the line of the config with which a team checks the images of production each morning.
+const ImagesSchedule = `  - {name: images, cluster: production, cron: "0 5 * * *", command: stacks status, report: daily}` + "\n"
+
+const shopTag = "registry.example/shop:latest"
+
+// StartShop starts the Compose stack shop on web1, with version 1 of its image.
+func (m *Team) StartShop() {
+	m.PublishShop(node.Image{Version: "1"})
+	m.Must(m.Web.StartStack("web1", "shop", map[string]string{"app": shopTag}))
+}
+
+// PublishShop publishes an image for the stack shop. By default, it leaves the stack's data as it is.
+func (m *Team) PublishShop(img node.Image) {
+	img.Tag, img.Schema = shopTag, cmp.Or(img.Schema, 1)
+	m.Must(m.Web.PublishImage(img))
+}

@@ -3,6 +3,7 @@ package troubles
 import (
 	"os"
 
+	"alsbot/sim/node"
 	"alsbot/sim/postgres"
 )
 
@@ -17,6 +18,8 @@ type Trouble struct {
 }
 
 var onlyPatches = Options{NoBackups: true}
+
+var checksImages = Options{NoBackups: true, Edits: []string{`(?m)^schedules:\n`, "$0" + ImagesSchedule}}
 
 func fault(name, value string) func(*Team) {
 	return func(m *Team) { m.Must(m.Web.Fault(name, value)) }
@@ -43,6 +46,8 @@ var All = []Trouble{
 	{"paused", Options{}, 1, func(m *Team) { m.Do("schedule pause backup") }, func(m *Team) { m.Do("schedule resume backup") }},
 	{"onplan", onlyPatches, 1, release("curl", ""), nil},
 	{"unrated", onlyPatches, 1, func(m *Team) { m.ReleaseAsVendor("curl") }, nil},
+	{"image", checksImages, 1, func(m *Team) { m.StartShop(); m.PublishShop(node.Image{Version: "2"}) }, nil},
+	{"registry", checksImages, 3, func(m *Team) { m.StartShop(); fault("registry", "denied")(m) }, nil},
 	{"nginx", onlyPatches, 1,
 		func(m *Team) { m.Must(m.Web.StopService("web1", "nginx")) }, func(m *Team) { m.Must(m.Web.StartService("web1", "nginx")) }},
 	{"crash", onlyPatches, 1, fault("unhealthy@web1", "yes"), fault("unhealthy@web1", "")},

@@ -25,17 +25,18 @@ type Figures struct {
 
 // ClusterFigures is one cluster in the daily report's JSON.
 type ClusterFigures struct {
-	Name          string           `json:"name"`
-	Backup        *runjson.Backup  `json:"backup"`
-	Newest        *runjson.Backup  `json:"newest"`
-	Series        []SeriesFigures  `json:"series,omitempty"`
-	Roles         *runjson.Roles   `json:"roles"`
-	Patches       *runjson.Patches `json:"patches"`
-	FixAgeSeconds int64            `json:"fix_age_seconds"`
-	Maintenance   string           `json:"maintenance"`
-	OpenItems     []runjson.Item   `json:"open_items,omitempty"`
-	Others        []OtherCommand   `json:"others,omitempty"`
-	Unread        []string         `json:"unread,omitempty"`
+	Name          string               `json:"name"`
+	Backup        *runjson.Backup      `json:"backup"`
+	Newest        *runjson.Backup      `json:"newest"`
+	Series        []SeriesFigures      `json:"series,omitempty"`
+	Roles         *runjson.Roles       `json:"roles"`
+	Patches       *runjson.Patches     `json:"patches"`
+	FixAgeSeconds int64                `json:"fix_age_seconds"`
+	Maintenance   string               `json:"maintenance"`
+	OpenItems     []runjson.Item       `json:"open_items,omitempty"`
+	Images        []runjson.HostImages `json:"images,omitempty"`
+	Others        []OtherCommand       `json:"others,omitempty"`
+	Unread        []string             `json:"unread,omitempty"`
 }
 
 // OtherCommand is a kato command that somebody ran without alsbot, as kato's history records it.
@@ -99,6 +100,9 @@ func (d Day) figures(now time.Time) ClusterFigures {
 		Unread:        d.Unread,
 	}
 
+	if d.Images != nil {
+		f.Images = runjson.HostImagesOf(d.Images.Hosts)
+	}
 	for _, action := range d.Others {
 		f.Others = append(f.Others, OtherCommand{When: action.When, Node: action.Node, Command: action.Command, Status: action.Status})
 	}

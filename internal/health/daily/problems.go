@@ -36,7 +36,10 @@ func (d Day) judge(now time.Time) judgedDay {
 	case len(d.Unread) > 0:
 		add(problem.Unknown, problem.Words{Text: problem.Some(d.Unread), Next: report.CheckAgain(d.Name)})
 	case !report.NeedSomebody(lines): // Even without a problem, a cluster must not count as fine while some of its state is unknown.
-		unknowns := health.List.Where(func(p problem.Problem) bool { return p.Kind == problem.UnknownState })
+		unknowns := health.List.Where(func(p problem.Problem) bool {
+			areImagesUnknown := p.IsAboutImages() && p.Level == problem.Unknown
+			return p.Kind == problem.UnknownState || areImagesUnknown
+		})
 		lines = append(lines, unknowns.Lines()...)
 	}
 
@@ -56,6 +59,8 @@ type judgedDay struct {
 	// list also contains the problems that need nobody.
 	list           problem.List
 	updatesUnknown bool
+	// updatedStacks contains the stacks that got new images during the report's day.
+	updatedStacks []string
 }
 
 // isMuted reports whether somebody muted one of the cluster's problems.
@@ -65,7 +70,9 @@ func (c judgedDay) isMuted() bool { return len(c.list.At(problem.Known).All) > 0
 func (d Report) judged() []judgedDay {
 	var clusters []judgedDay
 	for _, c := range d.Clusters {
-		clusters = append(clusters, c.judge(d.now()))
+		judged := c.judge(d.now())
+		judged.updatedStacks = d.stacksUpdatedOn(c.Name)
+		clusters = append(clusters, judged)
 	}
 
 	rank := func(c judgedDay) problem.Rank {

@@ -105,7 +105,7 @@ func (w *sectionWriter) withFurtherProblems(head model.Line, problems []problem.
 	return lines, visible
 }
 
-// topicLines returns the lines that follow a cluster's problems: notes that need nobody, its backup, and its patches.
+// topicLines returns the lines that follow a cluster's problems: notes that need nobody, its backup, its patches and its images.
 // They don't repeat the section's headline.
 func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []model.Line) {
 	notes := c.list.Plain()
@@ -125,6 +125,9 @@ func (w *sectionWriter) topicLines(c judgedDay, headline problem.Line) (lines []
 	}
 	if text := w.patchesLine(c, headline); text != "" {
 		lines = append(lines, model.Line{Text: c.patchesLabel() + text})
+	}
+	if text := c.imagesLine(); text != "" {
+		lines = append(lines, model.Line{Text: "Images: " + text})
 	}
 
 	return lines
@@ -235,11 +238,15 @@ func (w *sectionWriter) sharedSection(clusters []judgedDay) []model.Line {
 		head.Urgent = problems[0].Level == problem.Urgent
 	}
 
-	return []model.Line{
+	lines := []model.Line{
 		head,
 		{Text: "Backups: " + sharedBackups(clusters, w.now)},
 		{Text: "Patches: " + w.sharedPatches(clusters)},
 	}
+	if text := sharedImages(clusters); text != "" {
+		lines = append(lines, model.Line{Text: "Images: " + text})
+	}
+	return lines
 }
 
 // joinClauses joins the parts of a line that aren't empty.

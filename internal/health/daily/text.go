@@ -64,6 +64,7 @@ func (w *detailsWriter) writeCluster(c judgedDay, now time.Time) {
 	if names, _ := c.waiting(); c.IsHosts() && len(names) > 0 {
 		w.line("  security updates: %s", printed.Printable(prose.JoinAll(names), maxListedUpdates))
 	}
+	w.writeImages(c)
 
 	for _, action := range c.Others {
 		node := cmp.Or(printed.Printable(action.Node, 45), "a node")
@@ -90,6 +91,9 @@ func (w *detailsWriter) writeRuns(d Report) {
 			why = ": " + strings.TrimSuffix(printed.Printable(r.Why, 150), ".")
 		}
 		w.line("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
+		for _, result := range r.Updated {
+			w.line("    %s: %s", result.Host, printed.Printable(prose.JoinAll(result.Images), maxListedUpdates))
+		}
 	}
 
 	for _, r := range d.Lasting {

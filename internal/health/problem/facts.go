@@ -54,6 +54,8 @@ type Facts struct {
 	OwnHost  string
 	Forecast *forecast.Forecast
 	Unrated  []forecast.Vendor
+	// Images is nil for a cluster without Compose stacks.
+	Images   *forecast.Images
 	Coverage coverage.Cluster
 	Stored   problemstore.Backups
 	// Losses contains the data that the last backups of the hosts no longer found.

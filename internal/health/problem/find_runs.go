@@ -163,10 +163,11 @@ func findLeftByRuns(s *search) {
 		awaitsRollback := item.Rollback != nil && item.Rollback.Cluster == s.Cluster
 		isDrainedByUndo := item.OfUndo && !item.Foreign
 		p := s.addItem(Drained, "", item)
-		p.Reported = awaitsRollback || isDrainedByUndo
+		p.Reported = awaitsRollback || isDrainedByUndo || item.Repair != ""
 	}
 
-	_, hasBrokenHost := s.Items.RollbackPlan()
+	_, hasRollbackPlan := s.Items.RollbackPlan()
+	hasBrokenHost := hasRollbackPlan || s.Items.RepairOf(openitem.AnyHost) != ""
 	runHasProblem := map[string]bool{}
 	for _, kind := range []machine.Kind{machine.Unfinished, machine.LeftOut, machine.Suspect} {
 		for _, item := range s.itemsOf(kind) {
@@ -190,11 +191,14 @@ func findLeftByRuns(s *search) {
 	}
 }
 
-// withPossibleSteps returns w with suggested commands that can work now. If an update broke a host, the first command of its repair
-// replaces w.Next for each kind of problem that the repair would end, such as a service that is down.
+// withPossibleSteps returns w, the words of p or of its line, with suggested commands that can work now. If an update broke a host,
+// the first command of its repair replaces w.Next for each kind of problem that the repair would end, such as a service that is down.
 // A command that a freeze would refuse is no longer offered, and moves into the advice.
-func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
-	if f.Rollback != nil && kinds[kind].isOfRepair {
+func (f Facts) withPossibleSteps(p Problem, w Words) Words {
+	if kinds[p.Kind].isOfRepair {
+		w = f.withRepairOfImages(p.Host, w)
+	}
+	if f.Rollback != nil && kinds[p.Kind].isOfRepair {
 		w.Next = failedhost.Next(*f.Rollback).Command()
 		if !f.Rollback.Silent {
 			w.ByHand = failedhost.ToDo(*f.Rollback)
@@ -208,6 +212,25 @@ func (f Facts) withPossibleSteps(kind Kind, w Words) Words {
 			*step = ""
 		}
 	}
+	return w
+}
+
+// withRepairOfImages returns w with the command that a host needs after an update of its images broke it, if it needs one.
+// The host "" stands for the whole cluster.
+func (f Facts) withRepairOfImages(host string, w Words) Words {
+	repair := f.Items.RepairOf(host)
+	if repair == "" {
+		return w
+	}
+
+	isSilent := func(result machine.CheckResult) bool { return result.What == machine.Silent && result.Host == host }
+	if slices.ContainsFunc(f.CheckResults, isSilent) { // No repair can work before the host answers.
+		w.Next = model.Cluster{Name: f.Cluster}.Command("status")
+		return w
+	}
+
+	w.Next = repair
+	w.Also, w.ByHand = "", ""
 	return w
 }
 

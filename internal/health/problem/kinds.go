@@ -51,6 +51,9 @@ const (
 	Unsupported Kind = "unsupported"
 	SupportEnds Kind = "support-ends"
 
+	ImageWaits    Kind = "image"
+	ImagesUnknown Kind = "images-unknown"
+
 	UnknownState Kind = "unknown"
 	Snapshots    Kind = "snapshots"
 	MailRefused  Kind = "mail-refused"
@@ -197,6 +200,10 @@ func init() {
 		OldCode:     {word: "old-code", level: NeedsYou, rank: RankRest, part: OfPatches, join: joinItems},
 		Unsupported: {word: "release", level: NeedsYou, rank: RankUpdates, part: OfPatches, join: joinUnsupported},
 		SupportEnds: {word: "support", level: Noted, rank: RankRest, part: OfPatches, join: joinTexts},
+
+		ImageWaits: {word: "image", level: NeedsYou, rank: RankRest, part: OfPatches, join: joinImages},
+		ImagesUnknown: {word: "images", level: NeedsYou, rank: RankRest, part: OfPatches, over: "the images can be checked again",
+			join: joinTexts},
 
 		UnknownState: {word: "unknown", level: Unknown, rank: RankRest, delivery: Never},
 		Snapshots: {word: "snapshots", level: NeedsYou, rank: RankLoss, event: config.OnOverdue,

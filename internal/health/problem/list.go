@@ -124,7 +124,7 @@ func (line *Line) join(l List) {
 		return
 	}
 
-	line.Words = l.Facts.withPossibleSteps(first.Kind, join(l, line.All))
+	line.Words = l.Facts.withPossibleSteps(first, join(l, line.All))
 	line.Rank = first.Rank
 	// No other problem causes the first one.
 	if first.Follows == "" {
@@ -145,6 +145,7 @@ func (line *Line) join(l List) {
 
 // Plain returns the lines about problems that need nobody: mere notes, muted problems, and vendors' updates that a schedule will install.
 // It omits other work that schedules will do, and the consequences of other problems unless they have a mute of their own.
+// It also omits the images that nobody has muted, because ImagesSummary covers those.
 func (l List) Plain() (lines []string) {
 	const maxText = 240
 
@@ -152,7 +153,8 @@ func (l List) Plain() (lines []string) {
 		_, hasOwnMute := l.Facts.Mutes[p.Subject]
 		isPlannedWork := p.Level == OnPlan && p.Kind != Unrated
 		isMereConsequence := p.Follows != "" && !hasOwnMute
-		return !isPlannedWork && !isMereConsequence
+		isInImagesSummary := p.IsAboutImages() && p.Level != Known
+		return !isPlannedWork && !isMereConsequence && !isInImagesSummary
 	})
 
 	for _, line := range mentioned.Lines() {

@@ -133,7 +133,7 @@ func Alone(f Facts, kind Kind, w Words) List {
 var finders = []func(*search){
 	findLostContact, findLostRuns, findOutages, findServices, findDisks, findUnreviewed, findFreeze, findLeftByRuns,
 	findBrokenSchedules, findBackups, findOldCode, findSilentNode, findMaintenance, findUpdates, findUnrated, findReleases,
-	findLosses, findUnknowns,
+	findImages, findLosses, findUnknowns,
 }
 
 // search collects the problems of one cluster.
@@ -198,7 +198,7 @@ func (s *search) finish() List {
 	s.linkCauses()
 	for i := range s.all {
 		p := &s.all[i]
-		p.Words = s.withPossibleSteps(p.Kind, p.Words)
+		p.Words = s.withPossibleSteps(*p, p.Words)
 		p.Since = cmp.Or(p.Since, s.FirstNotified[p.Subject])
 	}
 	s.applyMutes()

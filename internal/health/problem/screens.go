@@ -244,7 +244,7 @@ type OnUpdates struct {
 // OnUpdates decides what to add to the answer of a command such as `os status` that found waiting updates: whether they need a person,
 // and a sentence about them. next is the advice that the command's answer gives by itself.
 func (l List) OnUpdates(next model.Advice) OnUpdates {
-	l = l.Where(func(p Problem) bool { return p.Kind.Part() == OfPatches || p.Kind == Unfinished })
+	l = l.WithoutImages().Where(func(p Problem) bool { return p.Kind.Part() == OfPatches || p.Kind == Unfinished })
 	needy, muted := l.Needy().Lines(), l.At(Known)
 	// plan says when schedules will install the updates, or is "". Unrated updates come from a vendor, and name no CVE.
 	plan := l.Facts.Forecast.Plan(0)

@@ -99,6 +99,8 @@ type Cluster struct {
 
 	// Forecast says which of the waiting work is on plan. Only ReadAll sets it. Without it, all such work is a problem.
 	Forecast *forecast.Forecast `json:"-"`
+	// Images says how the images of Compose stacks are. Only ReadAll sets it, and only for a cluster that has stacks.
+	Images *forecast.Images `json:"-"`
 	// Coverage contains the data that no source covers. Only ReadAll sets it.
 	Coverage coverage.Cluster `json:"-"`
 
@@ -131,6 +133,8 @@ type Run struct {
 	Again model.Typed `json:"-"` // Again runs the run's schedule once more.
 	// OwnReboot is a sentence if the run succeeded and rebooted the alsbot host, and "" otherwise.
 	OwnReboot string `json:"-"`
+	// Updated contains the stacks to which the run gave new images, and whose hosts then passed their checks.
+	Updated []model.StackResult `json:"-"`
 }
 
 // RunOf returns what a report says of a run.
@@ -159,6 +163,7 @@ func RunOf(r runs.Run) Run {
 		After:     r.After,
 		Again:     again,
 		OwnReboot: ownReboot(r),
+		Updated:   r.UpdatedStacks(),
 	}
 }
 
@@ -232,7 +237,8 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 		return nil, err
 	}
 
-	changes := scheduledChangeReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{}}
+	changes := scheduledChangeReader{tx: tx, cfg: cfg, now: now, stagings: map[string]*forecast.Staging{},
+		stagingImages: map[string]forecast.ImageCluster{}}
 	results := make([]Cluster, 0, len(clusters))
 	for _, in := range clusters {
 		c, archives, err := readRecords(tx, cfg, in, unresponsive[in.Name], now)
@@ -251,6 +257,7 @@ func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now tim
 
 		changes.addForecast(in, &c)
 		changes.addUnrated(in, &c)
+		changes.addImages(in, &c)
 		results = append(results, c)
 	}
 

@@ -132,6 +132,7 @@ func (c Cluster) facts(now time.Time, h Health) problem.Facts {
 	facts.Contact = c.contactFacts(now)
 	facts.Roles, facts.Patches = c.Roles.roles(), c.Patches.patches()
 	facts.Forecast, facts.Coverage = c.Forecast, c.Coverage
+	facts.Images = c.Images
 	facts.Broken = c.Broken
 	facts.Backups = c.backupFacts(now)
 

@@ -55,6 +55,9 @@ type Health struct {
 	Problems []problem.Line
 	// AtWork is a clause that says on which machines a run is in progress, or "". Such a run is no problem, and raises no alert.
 	AtWork string
+
+	// unknownImages contains a clause for each reason why images are unknown, as long as that needs nobody.
+	unknownImages []string
 }
 
 // The buckets in which a cluster's health can change without a run or a message. A screen that stays open watches them.
@@ -90,7 +93,7 @@ func (h Health) State() State {
 	switch {
 	case len(h.Problems) > 0:
 		return Bad
-	case h.AtWork != "", slices.ContainsFunc(h.Parts(), Part.IsUnknown):
+	case h.AtWork != "", len(h.unknownImages) > 0, slices.ContainsFunc(h.Parts(), Part.IsUnknown):
 		return Unknown
 	}
 	return Good
@@ -130,7 +133,7 @@ func (h Health) Unknowns() (clauses []string) {
 		clauses = append(clauses, strings.Join(namesByReason[reason], ", ")+" "+reason)
 	}
 
-	return clauses
+	return append(clauses, h.unknownImages...)
 }
 
 // Rank orders clusters, the lowest first: by their worst problem, then those with an unknown part, then the healthy ones.
@@ -161,6 +164,10 @@ func (c Cluster) Health(now time.Time) Health {
 		p.State = p.stateFromProblems(h.List)
 	}
 	h.Problems = h.List.WithoutConsequences().Where(isShown).Lines()
+
+	for _, p := range h.List.At(problem.Unknown).Where(problem.Problem.IsAboutImages).All {
+		h.unknownImages = append(h.unknownImages, p.Text)
+	}
 	return h
 }
 

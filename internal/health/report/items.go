@@ -16,7 +16,6 @@ import (
 	"alsbot/internal/ops/status"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
-	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/present/audience"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
@@ -119,11 +118,17 @@ func noteRun(cfg *config.Config, in config.Cluster, run runs.Run, state machine.
 	runExists := run.ID != ""
 	item.RunText = run.Brief()
 	item.RunState = string(run.State)
-	item.OfUndo = osupdates.IsUndo(run.Request)
+	item.OfUndo = ops.IsUndo(run.Request)
 	item.AtWork = runExists && !run.State.Final()
 	item.Rebooting = item.AtWork && state.RebootingIn == item.Run
 	// Settled is set once a person acknowledged the run. A Baseline remains until the machine is checked or accepted.
 	item.Acknowledged = run.Settled != nil && state.Left.Baseline == nil
+
+	// A run with an unknown outcome blocks the repair, and a person who has accepted the host wants none.
+	blocksQueue := run.State == runs.Lost && run.Settled == nil
+	if blocksQueue || item.Acknowledged {
+		item.Repair = ""
+	}
 
 	if runExists && run.Request.Cluster != in.Name { // The procedure may not exist on this cluster.
 		item.CatchUp = ""
@@ -137,6 +142,7 @@ func noteRun(cfg *config.Config, in config.Cluster, run runs.Run, state machine.
 		item.Command = ""
 		item.Procedure = ""
 		item.CatchUp = ""
+		item.Repair = ""
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/configured"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/skipped"
 	"alsbot/internal/present/audience"
@@ -35,6 +36,8 @@ type scheduledChangeReader struct {
 	stagings map[string]*forecast.Staging
 	suspects map[string]bool // suspects contains the versions that are suspect in any cluster, once they are read.
 	err      error
+
+	stagingImages map[string]forecast.ImageCluster
 }
 
 // noteError collects an error in rd.err, which the reader's user has to check at the end. The reader can't return errors at once,
@@ -56,20 +59,25 @@ func (rd *scheduledChangeReader) readCluster(in config.Cluster) forecast.Cluster
 	rd.noteError(err)
 
 	in.Windows = rd.cfg.WindowsOf(in.Name)
-	operations := forecast.Operations(in.IsHosts())
+	c.ScheduledChanges = rd.readChanges(in, forecast.Operations(in.IsHosts())...)
+	return c
+}
+
+// readChanges returns the schedules and the open requests of some operations on a cluster.
+func (rd *scheduledChangeReader) readChanges(in config.Cluster, operations ...string) (changes []*forecast.ScheduledChange) {
 	for _, s := range configured.Schedules(rd.cfg, in, operations...) {
-		c.ScheduledChanges = append(c.ScheduledChanges, rd.changeOfSchedule(in, s))
+		changes = append(changes, rd.changeOfSchedule(in, s))
 	}
 
 	for _, head := range rd.openRuns(in.Name) {
 		isProcedure := head.Request.Definition != ""
 		doesWork := !isProcedure && slices.Contains(operations, head.Request.Operation)
 		if doesWork && head.State != runs.Planned {
-			c.ScheduledChanges = append(c.ScheduledChanges, rd.changeOfRequest(in, rd.readRun(head.ID)))
+			changes = append(changes, rd.changeOfRequest(in, rd.readRun(head.ID)))
 		}
 	}
 
-	c.ScheduledChanges = slices.DeleteFunc(c.ScheduledChanges, func(change *forecast.ScheduledChange) bool {
+	return slices.DeleteFunc(changes, func(change *forecast.ScheduledChange) bool {
 		if change == nil {
 			return true
 		}
@@ -77,7 +85,6 @@ func (rd *scheduledChangeReader) readCluster(in config.Cluster) forecast.Cluster
 		isForSomeNodes := change.Request.Has(model.FlagNode) || change.Request.Has("only-this-node")
 		return !in.IsHosts() && isForSomeNodes
 	})
-	return c
 }
 
 // readRun returns the whole record of a run. It returns the zero value if id is "".
@@ -119,7 +126,7 @@ func (rd *scheduledChangeReader) changeOfRequest(in config.Cluster, r runs.Run) 
 		IsAtWork:       r.State == runs.Running,
 		Test:           rd.testOf(in, r.Request),
 	}
-	if ops.InstallsSoftware(r.Request) {
+	if ops.InstallsSoftware(r.Request) || stacks.IsUpdate(r.Request) {
 		change.Only = setOf(ops.SoftwareOf(*r.Plan))
 	}
 

@@ -12,6 +12,7 @@ package stacks
 import (
 	"slices"
 
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 )
 
@@ -46,7 +47,7 @@ const dataCaution = "An undo brings the old images back, and leaves the data as 
 var Update = model.Operation{
 	Name: updateName, Also: "watchtower pull", Family: family, Effect: model.FixedEffect(model.Restart),
 	Kinds: model.OnHosts, Overridable: true, Images: true, Archives: true,
-	Summary: "back Compose stacks up and give them their new images, one host after the other",
+	Summary: "back Compose stacks up and give them their new images, host by host",
 	Listing: model.HelpListing{Topic: model.TopicPatch, Rank: 68, Text: "install new images"},
 	Detail: "The approval is for the digests that the request names, even if a tag moves on. " +
 		"Each turn pulls the images, backs their stacks up, recreates the services, and compares the host with its baseline.\n" +
@@ -81,7 +82,7 @@ var Undo = model.Operation{
 	Example:  "stacks undo k3v9t2 @web",
 	Asks:     "Undo {what} on {target}",
 	Params: []model.Param{
-		{Name: "RUN", Kind: model.KindRun, Names: model.NamesRun, Help: "the run of stacks update to take back"},
+		{Name: "RUN", Kind: model.KindRun, Names: model.NamesImageUpdate, Help: "the run of stacks update to take back"},
 		stackParam,
 	},
 	Flags: model.HostsFlags(),
@@ -102,6 +103,9 @@ func IsUndo(r model.Request) bool { return r.Operation == undoName && r.Definiti
 
 // ChangesImages reports whether a request is an update or an undo.
 func ChangesImages(r model.Request) bool { return IsUpdate(r) || IsUndo(r) }
+
+// Registry returns the host of the registry from which a service's image comes.
+func Registry(svc machine.ServiceImage) string { return registryOf(svc.Tag) }
 
 // reason says why a stack or an image is left alone.
 type reason struct {

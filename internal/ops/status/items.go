@@ -59,6 +59,11 @@ func adviseOnItems(current model.Advice, items openitem.List, problem openitem.S
 		return failedhost.Advice(plan, model.Advice{})
 	}
 
+	// So does the repair after a change of images.
+	if repair := items.RepairOf(openitem.AnyHost); repair != "" {
+		return model.OfferTo("repair what the update has broken", repair).And(current)
+	}
+
 	// What is down has to be repaired before anything else.
 	if !current.Empty() {
 		hasUnhealthyItem := slices.ContainsFunc(items.Items, machine.ShownItem.IsUnhealthy)

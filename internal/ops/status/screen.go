@@ -234,6 +234,9 @@ func (h listedHost) outage(statements []openitem.Statement) string {
 	if isStillInstalled && h.rank == outOfService {
 		afterUpdate = " after the update of " + prose.Written(update.Since)
 	}
+	if change, _ := h.findItem(machine.Unfinished); change.Repair != "" {
+		afterUpdate = " after the update of its images"
+	}
 
 	cause := printed.Printable(h.cause, maxCause)
 	failsCheck := fmt.Sprintf("fails the check %q", h.firstFailedCheck)

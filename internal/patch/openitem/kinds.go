@@ -144,6 +144,10 @@ func (l List) describeUnfinished(s *Statement, g group) {
 		s.Label = "unfinished change"
 		s.Text = fmt.Sprintf("%s %s on %s", describeRun(g.first), howItEnded, g.nodes)
 		s.Brief = fmt.Sprintf("%s %s on %s", command, howItEnded, g.fewNodes)
+		if g.first.Repair != "" && g.first.RunState == "failed" {
+			describeBrokenByImages(s, g)
+		}
+
 		switch {
 		case g.first.Acknowledged:
 			s.offer("When "+g.names[0]+" is repaired", l.command("status"))
@@ -153,6 +157,17 @@ func (l List) describeUnfinished(s *Statement, g group) {
 			l.offerFinish(s, g.first, "")
 		}
 	}
+}
+
+// describeBrokenByImages fills in the texts for hosts that failed after an update of their images, or after its undo.
+func describeBrokenByImages(s *Statement, g group) {
+	s.Label = "broken by new images"
+	s.Brief = "an update of images broke " + g.nodes
+	if g.first.OfUndo {
+		s.Label = "broken with the old images too"
+		s.Brief = "the old images didn't repair " + g.nodes
+	}
+	s.Text = s.Brief + " in run " + g.first.Run
 }
 
 // runsAlsbot says why a reboot of the alsbot host is left to a person.

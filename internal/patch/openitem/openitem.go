@@ -285,11 +285,37 @@ func (l List) describe(items []machine.ShownItem) Statement {
 		s.OnlyShows = false
 	} else if otherRun := l.otherRunOnNode(g.first); otherRun != "" {
 		s.offerToShow("follow the run that is at work there", model.Typed("run "+otherRun))
-	} else if first := g.first; first.Repair != "" && first.Command != "" && !first.AtWork { // The command of a hidden cluster's run isn't shown.
-		s.offerTo("repair "+first.Node, model.Typed(first.Repair))
+	} else if repair := l.repairFor(g.first); repair != "" {
+		s.offerTo("repair "+g.first.Node, repair)
+		s.OnlyShows = false
+		s.ByHand = ""
 	}
 
 	return s
+}
+
+// AnyHost is the argument with which RepairOf isn't limited to one host.
+const AnyHost = ""
+
+// RepairOf returns the command that a host needs next, if a change of its images has left it out of service. It returns "" otherwise,
+// and while a run is at work on that host.
+func (l List) RepairOf(host string) model.Typed {
+	for _, item := range l.Items {
+		isOfHost := host == AnyHost || item.Node == host
+		if isOfHost && item.Repair != "" && !item.AtWork && l.otherRunOnNode(item) == "" {
+			return model.Typed(item.Repair)
+		}
+	}
+	return ""
+}
+
+// repairFor returns the command of RepairOf if that would end an item, such as a failed container.
+func (l List) repairFor(item machine.ShownItem) model.Typed {
+	isFault := item.IsUnhealthy() && item.Kind != machine.LeftOut
+	if !isFault || item.Node == "" {
+		return ""
+	}
+	return l.RepairOf(item.Node)
 }
 
 // gather collects what is needed to describe some similar open items in one line of a screen: their nodes, their packages or services,

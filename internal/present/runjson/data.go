@@ -17,6 +17,7 @@ type Data struct {
 	Roles       *Roles   `json:"role_count,omitempty"`
 	Patches     *Patches `json:"patch_count,omitempty"`
 	OS          *OS      `json:"os,omitempty"`
+	Images      *Images  `json:"images,omitempty"`
 	CVE         *CVE     `json:"cve,omitempty"`
 	Maintenance string   `json:"maintenance,omitempty"`
 	Version     string   `json:"version,omitempty"`
@@ -95,6 +96,7 @@ func dataOf(stored model.Data, now time.Time) Data {
 	data := Data{
 		Roles:       RolesOf(stored.Roles),
 		Patches:     PatchesOf(stored.Patches),
+		Images:      imagesOf(stored.Images),
 		Maintenance: stored.Maintenance,
 		Version:     stored.Version,
 		OpenItems:   ItemsOf(stored.OpenItems, now),

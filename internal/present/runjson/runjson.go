@@ -106,6 +106,9 @@ func Of(r runs.Run) Run {
 		out.Verdict.Concern = runview.HasConcern(r)
 		out.Verdict.Next = out.Next
 		out.Verdict.Backups = backupsOf(r, ageLimit)
+		if images := out.Verdict.Data.Images; images != nil && r.Plan != nil {
+			images.Changes = imageChangesOf(r)
+		}
 	}
 
 	for _, member := range r.Members {
