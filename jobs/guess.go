@@ -49,8 +49,8 @@ func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, v
 	if name, err := e.rights.ResolveCluster(ctx, ask.By, named, ask.Origin.Channel); err == nil && visible.Has(name) {
 		cluster, _ := e.cfg.Cluster(name)
 		meant = access.Clusters{cluster}
-		around.LastUpdate = func() string {
-			id, _ := e.planner.LastUpdate(ctx, name) // Without the ID, the offer opens a form that asks for the run.
+		around.LastUpdate = func(undo string) string {
+			id, _ := e.planner.LastUpdate(ctx, name, undo) // Without the ID, the offer opens a form that asks for the run.
 			return id
 		}
 	} else if named == "" {
@@ -88,13 +88,16 @@ func (e *Engine) surroundings(ctx context.Context, ask reply.Ask, text string, v
 	return around
 }
 
-// knownNamesOfCluster returns the services, the packages with waiting updates and the databases that the store knows on a cluster. They
-// help to guess which command a person means. It ignores errors of the store: without the names, a guess is only offered, and not run.
+// knownNamesOfCluster returns the services, stacks, databases and packages with waiting updates that the store knows on a cluster.
+// They help to guess which command a person means. It ignores errors of the store: without the names, a guess is only offered.
 func (e *Engine) knownNamesOfCluster(ctx context.Context, cluster string) (names []string) {
 	_ = e.st.View(ctx, func(tx store.Tx) error {
 		states, _ := machinestore.States(tx, cluster)
 		for _, state := range states {
 			names = slices.Concat(names, state.Services.Lasting, state.Services.Failed, state.Updates.Names, state.Updates.Packages)
+			for _, svc := range state.Images.Services {
+				names = append(names, svc.Stack)
+			}
 		}
 
 		current, _ := backupstore.Current(tx, cluster, time.Now())

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"alsbot/internal/backup/archives"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/text/prose"
 )
@@ -51,7 +53,7 @@ var wordings = map[string]wording{
 	"os reboot":       {words: "reboot WHERE"},
 	"stacks status":   {words: "images of WHERE"},
 	"stacks update":   {words: "update stacks on WHERE", withArgs: "update ARGS", noun: "stack"},
-	"stacks undo":     {words: "undo on HOSTS"},
+	"stacks undo":     {words: "undo images on HOSTS", withArgs: "undo ARGS on HOSTS", noun: "stack"},
 	"undrain":         {words: "undrain"},
 	"upgrade status":  {words: "check the upgrade"},
 	"upgrade cluster": {words: "upgrade WHERE"},
@@ -130,6 +132,11 @@ func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
 	} else if op.Name == failedhost.UndoName { // For `os undo`, the text beside the button names the run and the packages.
 		req.Args = nil
 		saysWhen = false
+	} else if stacks.IsUndo(req) && len(req.Args) > 0 { // The text beside the button names the run.
+		req.Args = req.Args[1:]
+		saysWhen = false
+	} else if isPlainReplacement(req) { // The text names the backup, whose ID would fill a phone's button.
+		return "restore the backup"
 	}
 
 	words := template.fill(req)
@@ -137,6 +144,12 @@ func wordsOf(op model.Operation, req model.Request, saysWhen bool) string {
 		words += " now"
 	}
 	return words + flagsOf(req)
+}
+
+// isPlainReplacement reports whether a request is `restore ID --replace` without another flag, as after a bad update.
+func isPlainReplacement(req model.Request) bool {
+	namesBackup := req.Operation == archives.RestoreSource && len(req.Args) == 1 && req.Arg(0) != model.Latest
+	return namesBackup && len(req.Flags) == 1 && req.Has("replace")
 }
 
 // installsOrRestartsNow reports whether a request installs software or restarts something, and has no later start time.

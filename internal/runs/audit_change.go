@@ -22,7 +22,7 @@ func auditDetails(tx store.Tx, r Run, action string) (*auditlog.Change, error) {
 			return nil, err
 		}
 		// ByHost tells readers that later entries say which packages each host got.
-		change.ByHost = r.patchesOS()
+		change.ByHost = r.patchesOS() || r.changesImages()
 		return &change, nil
 	}
 

@@ -3,8 +3,11 @@ package runs
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"alsbot/internal/machine/changelog"
+	"alsbot/internal/model"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/changelogstore"
 	"alsbot/internal/runs/auditlog"
@@ -12,7 +15,7 @@ import (
 	"alsbot/store"
 )
 
-// This file records in the audit log which packages a run of `os patch` or `os undo` installed on which hosts, also if the run
+// This file records in the audit log which packages or images a run installed on which hosts, also if the run
 // failed. These entries come just before the entry of the run's end.
 
 // maxHostsInEntry keeps an audit entry from growing with the cluster.
@@ -24,17 +27,24 @@ func (r *Run) patchesOS() bool {
 	return isOSChange && r.Plan != nil && !r.Started.IsZero()
 }
 
-// noteInstalled records in the audit log what a run of `os patch` or `os undo` installed: first the CVEs that the updates fix, then
-// the packages and their hosts. Hosts that got the same packages share an entry. It is called when the run ends.
+// changesImages reports whether a run is alsbot's own `stacks update` or `stacks undo`, and has started.
+func (r *Run) changesImages() bool {
+	return stacks.ChangesImages(r.Request) && r.Plan != nil && !r.Started.IsZero()
+}
+
+// noteInstalled records in the audit log what an update or an undo installed: first the CVEs that the updates fix, then the packages
+// or images and their hosts. Hosts that got the same share an entry. It is called when the run ends.
 func noteInstalled(tx store.Tx, r Run) error {
-	if !r.patchesOS() {
+	installations := r.Installations()
+	if len(installations) == 0 {
 		return nil
 	}
 
-	planned := osupdates.UpdatesOf(r.Cluster, *r.Plan)
-	installations := r.installations(planned)
-	if len(installations) == 0 {
-		return nil
+	noun := "image"
+	var fixesByEntry []map[string]changelog.Fixes
+	if r.patchesOS() {
+		noun = "package"
+		fixesByEntry = fixesOf(tx, osupdates.UpdatesOf(r.Cluster, *r.Plan))
 	}
 
 	note := func(detail string, installation changelog.Installation) error {
@@ -42,7 +52,7 @@ func noteInstalled(tx store.Tx, r Run) error {
 			Detail: detail, Change: &auditlog.Change{Installed: &installation}})
 	}
 
-	for _, fixes := range fixesOf(tx, planned) {
+	for _, fixes := range fixesByEntry {
 		detail := "the CVEs that are named for " + prose.Count(len(fixes), "update")
 		if err := note(detail, changelog.Installation{Fixes: fixes}); err != nil {
 			return err
@@ -56,7 +66,7 @@ func noteInstalled(tx store.Tx, r Run) error {
 				names = append(names, host.Name)
 			}
 
-			detail := prose.Count(len(installation.Packages), "package") + " on " + prose.UpToThree(names)
+			detail := prose.Count(len(installation.Packages), noun) + " on " + prose.UpToThree(names)
 			if err := note(detail, changelog.Installation{Hosts: hosts, Packages: installation.Packages}); err != nil {
 				return err
 			}
@@ -66,12 +76,46 @@ func noteInstalled(tx store.Tx, r Run) error {
 	return nil
 }
 
-// Installations returns the packages that a run of `os patch` or `os undo` installed, with their hosts. It returns nil for other runs.
+// Installations returns the packages or images that an update or an undo installed, with their hosts. It returns nil for other runs.
 func (r *Run) Installations() []changelog.Installation {
-	if !r.patchesOS() {
-		return nil
+	switch {
+	case r.patchesOS():
+		return r.installations(osupdates.UpdatesOf(r.Cluster, *r.Plan))
+	case r.changesImages():
+		return r.imageInstallations()
 	}
-	return r.installations(osupdates.UpdatesOf(r.Cluster, *r.Plan))
+	return nil
+}
+
+// imageInstallations lists each image as a package whose name is its tag with its stack, and whose versions are digests. A stack counts
+// if the verdict says that its switch has begun. Without such a verdict, each switch counts that was sent.
+func (r *Run) imageInstallations() (groups []changelog.Installation) {
+	isJudged := r.Verdict != nil && r.Verdict.Data.Images != nil
+
+	var hosts []string
+	imagesOn := map[string][]changelog.Package{}
+	endedOn := map[string]time.Time{}
+	for _, step := range r.Steps {
+		host := step.Step.Node
+		stack, isSwitch := stacks.SwitchedBy(step.Step)
+		hasBegun := slices.ContainsFunc(r.stackResults(), func(s model.StackResult) bool { return s.Host == host && s.Stack == stack })
+		if !isSwitch || !step.Sent || (isJudged && !hasBegun) {
+			continue
+		}
+
+		hosts = append(hosts, host)
+		endedOn[host] = cmp.Or(step.Ended, step.Started)
+
+		change, _ := r.Plan.Images.ChangeOf(host, stack)
+		for _, image := range change.Images {
+			imagesOn[host] = append(imagesOn[host], changelog.Package{Name: image.Tag + " in " + stack, Old: image.From, New: image.To})
+		}
+	}
+
+	for _, host := range prose.Unique(hosts) {
+		groups = addInstallation(groups, changelog.Host{Name: host, Time: endedOn[host]}, imagesOn[host])
+	}
+	return groups
 }
 
 // installations finds out which of the planned packages each host got, and groups the hosts that got the same packages. For a host

@@ -10,6 +10,7 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/jobs/reply"
@@ -83,6 +84,14 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 		ans.Text += sentences
 	}
 
+	if stacks.ChangesImages(r.Request) {
+		sentences, err := c.describeHeldImages(ctx, r)
+		if err != nil {
+			return ans, err
+		}
+		ans.Text += sentences
+	}
+
 	// Wake the runs that waited behind the acknowledged run, and then that run itself.
 	for _, id := range c.Queues.List(ctx, runs.QueueOf(r.Request)) {
 		c.Kick(id)
@@ -90,6 +99,34 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	c.Kick(r.ID)
 
 	return ans, nil
+}
+
+// describeHeldImages says that the images which are held back because of an update stay so, after a leading space. r is that update,
+// or its undo. The result is "" if there are no such images.
+func (c call) describeHeldImages(ctx context.Context, r runs.Run) (string, error) {
+	var holds map[string]machine.ImageHold
+	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+		holds, err = machinestore.ImageHolds(tx)
+		return err
+	}); err != nil {
+		return "", err
+	}
+
+	for _, change := range r.SwitchedStacks() {
+		for _, image := range change.Images {
+			digest := image.To
+			if stacks.IsUndo(r.Request) {
+				digest = image.From
+			}
+
+			if _, isHeld := holds[digest]; isHeld {
+				update := r.Cluster.Command(stacks.Update.Name, change.Stack)
+				return " " + model.Advise("The new image of %s stays held back. If it is safe, type %s.", change.Stack, update).Text, nil
+			}
+		}
+	}
+
+	return "", nil
 }
 
 // acknowledgeRun records that a person accepts the outcome of a run, and takes the run out of its queue. It gives up on a running

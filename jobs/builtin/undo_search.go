@@ -8,10 +8,13 @@ import (
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/hostbackup"
 	"alsbot/internal/config"
+	"alsbot/internal/machine"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
+	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/work"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/osupdates"
@@ -102,13 +105,17 @@ func (s *undoSearch) consider(r runs.Run) (err error) {
 
 	var undo model.Request
 	var isUndone bool
-	if osupdates.IsPatch(r.Request) {
-		if undo, isUndone, err = s.undoOfUpdate(r); err != nil {
-			return err
-		}
-	} else {
+	switch {
+	case osupdates.IsPatch(r.Request):
+		undo, isUndone, err = s.undoOfUpdate(r)
+	case stacks.IsUpdate(r.Request):
+		undo, isUndone, err = s.undoOfImages(r)
+	default:
 		undo = s.recordedUndo(r)
 		isUndone = s.hasSucceeded(undo)
+	}
+	if err != nil {
+		return err
 	}
 
 	switch {
@@ -124,7 +131,7 @@ func (s *undoSearch) consider(r runs.Run) (err error) {
 
 // isUndo reports whether a run takes another run back. alsbot itself changes a host only to repair a bad update.
 func (s *undoSearch) isUndo(r runs.Run) bool {
-	return osupdates.IsUndo(r.Request) || r.Request.Has(archives.FlagUndo) || r.By == runs.System
+	return ops.IsUndo(r.Request) || r.Request.Has(archives.FlagUndo) || r.By == runs.System
 }
 
 // parse returns the request of a command that alsbot has written, or the zero Request if the cluster has no such command.
@@ -220,4 +227,40 @@ func (s *undoSearch) hostsWithUpdatesOf(r runs.Run) (hosts []string) {
 		}
 	}
 	return hosts
+}
+
+// undoOfImages returns the undo of a run of `stacks update`. If the update has broken a host, that is the undo which repairs the host.
+// isUndone is true if the hosts no longer run any of its images.
+func (s *undoSearch) undoOfImages(r runs.Run) (undo model.Request, isUndone bool, err error) {
+	states, err := machinestore.States(s.tx, s.cluster.Name)
+	if err != nil {
+		return undo, false, err
+	}
+
+	isLeft := false
+	for _, change := range r.SwitchedStacks() {
+		state := states[change.Host]
+		item, _ := state.Left.Find(machine.Unfinished)
+		if repair := s.parse(item.Repair); stacks.IsUndo(repair) && repair.Arg(0) == r.ID {
+			return repair, false, nil
+		}
+
+		isLeft = isLeft || mayStillRun(change, state.Images)
+	}
+
+	whole := s.parse(stacks.Undo.Name + " " + r.ID)
+	return whole, !isLeft || s.hasSucceeded(whole), nil
+}
+
+// mayStillRun reports whether a host may still have any image that a change gave it. A stack that the reading lacks may be down.
+func mayStillRun(change model.StackChange, reading machine.ImageReading) bool {
+	for _, image := range change.Images {
+		for _, name := range image.Services {
+			svc, isListed := reading.Find(change.Stack, name)
+			if !isListed || reading.Unknown != "" || svc.Runs(image.To) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model"
 	"alsbot/internal/model/backups"
 	"alsbot/internal/ops/grammar"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/backupstore"
 	"alsbot/internal/runs"
@@ -194,7 +195,7 @@ func addBackupChoices(form *reply.Form, tx store.Tx, visible access.Clusters) er
 	return errors.Join(errs...)
 }
 
-// maxDescribedUpdates is how many runs of `os patch` get their packages into their label. That needs a run's whole record, which is
+// maxDescribedUpdates is how many updates get their packages or stacks into their label. That needs a run's whole record, which is
 // large on many hosts.
 const maxDescribedUpdates = 10
 
@@ -203,10 +204,12 @@ const maxDescribedUpdates = 10
 func addFromRecentRuns(form *reply.Form, tx store.Tx, visible access.Clusters, isOnALS bool) error {
 	op, _ := form.Operations.Find(form.Request.Operation)
 	asksForUpdate := slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesUpdate })
+	asksForImages := slices.ContainsFunc(op.Params, func(p model.Param) bool { return p.Names == model.NamesImageUpdate })
 	read := func(tx store.Tx, id string) (runs.Run, bool, error) {
 		head, ok, err := runs.Head(tx, id)
 		isDescribed := asksForUpdate && isEndedUpdate(head) && len(form.Named[model.NamesUpdate]) < maxDescribedUpdates
-		if isOnALS || isDescribed {
+		areStacksDescribed := asksForImages && stacks.IsUpdate(head.Request) && len(form.Named[model.NamesImageUpdate]) < maxDescribedUpdates
+		if isOnALS || isDescribed || areStacksDescribed {
 			return runs.Get(tx, id)
 		}
 		return head, ok, err
@@ -245,6 +248,9 @@ func addRun(form *reply.Form, r runs.Run) {
 	if isEndedUpdate(r) {
 		addChoice(form, model.NamesUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(describeUpdatedPackages(r), r.Text)))
 	}
+	if stacks.IsUpdate(r.Request) && r.State.Final() && !r.Started.IsZero() {
+		addChoice(form, model.NamesImageUpdate, r.ID, fmt.Sprintf("%s, %s: %s", r.ID, r.State, cmp.Or(describeUpdatedStacks(r), r.Text)))
+	}
 	if !r.State.Final() {
 		addChoice(form, model.NamesOpenRun, r.ID, label)
 	}
@@ -264,6 +270,18 @@ func describeUpdatedPackages(r runs.Run) string {
 	var names []string
 	for _, pkg := range osupdates.PlannedPackages(*r.Plan) {
 		names = append(names, pkg.Name)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return prose.UpToThree(prose.Unique(names)) + ", " + r.Cluster.TitleTime(r.Started)
+}
+
+// describeUpdatedStacks names the stacks whose images a run changed, with the day of its start. It returns "" without any.
+func describeUpdatedStacks(r runs.Run) string {
+	var names []string
+	for _, change := range r.SwitchedStacks() {
+		names = append(names, change.Stack)
 	}
 	if len(names) == 0 {
 		return ""

@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine/baseline"
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/records/machinestore"
@@ -19,37 +20,42 @@ import (
 	"alsbot/store"
 )
 
-// This file finds in the store what `os undo` is to take back.
+// This file finds in the store what `os undo` is to take back, and the last update that an undo may mean.
 
 // maxRunsSearched is how many of a cluster's runs are searched for its last update.
 const maxRunsSearched = 2000
 
-// OfferLastUndo offers the undo of a cluster's last update. The advice is empty if there is none.
-func (p *Planner) OfferLastUndo(ctx context.Context, cluster string) (offer model.Advice, err error) {
-	last, err := p.LastUpdate(ctx, cluster)
-	if err != nil {
+// OfferLastUndo offers to take a cluster's last update back with the operation undo. The advice is empty if there is no such update.
+func (p *Planner) OfferLastUndo(ctx context.Context, cluster, undo string) (offer model.Advice, err error) {
+	last, err := p.LastUpdate(ctx, cluster, undo)
+	if err != nil || last == "" {
 		return model.Advice{}, err
 	}
-	return osupdates.OfferUndo(cluster, last), nil
+	return model.OfferTo("undo the last update", model.Cluster{Name: cluster}.Command(undo, last)), nil
 }
 
-// LastUpdate returns the ID of the run that an undo on a cluster usually means, or "".
-func (p *Planner) LastUpdate(ctx context.Context, cluster string) (id string, err error) {
+// LastUpdate returns the ID of the run that the operation undo usually means on a cluster, or "". undo is `os undo` or `stacks undo`.
+func (p *Planner) LastUpdate(ctx context.Context, cluster, undo string) (id string, err error) {
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
-		id, err = lastUpdate(tx, cluster)
+		id, err = lastUpdate(tx, cluster, undo)
 		return err
 	})
 	return id, err
 }
 
-// lastUpdate returns the ID of a cluster's last run that sent an installation of packages, or "". A run that can't be read doesn't
-// end the search, so an ID may come together with an error.
-func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
+// lastUpdate returns the ID of a cluster's last run that sent an installation which the operation undo takes back, or "".
+// A run that can't be read doesn't end the search, so an ID may come together with an error.
+func lastUpdate(tx store.Tx, cluster, undo string) (id string, err error) {
+	isUpdate := osupdates.IsPatch
+	if undo == stacks.Undo.Name {
+		isUpdate = stacks.IsUpdate
+	}
+
 	var candidates []string
 	searched := 0
 	err = runs.LatestHeads(tx, cluster, func(r runs.Run) bool {
 		hasRunToEnd := !r.Started.IsZero() && r.State.Final()
-		if osupdates.IsPatch(r.Request) && hasRunToEnd {
+		if isUpdate(r.Request) && hasRunToEnd {
 			candidates = append(candidates, r.ID)
 		}
 		searched++
@@ -60,7 +66,7 @@ func lastUpdate(tx store.Tx, cluster string) (id string, err error) {
 	for _, id := range candidates {
 		r, _, getErr := runs.Get(tx, id)
 		err = errors.Join(err, getErr)
-		if len(nodesWithInstallation(r)) > 0 {
+		if len(nodesWithInstallation(r)) > 0 || len(r.SwitchedStacks()) > 0 {
 			return id, err
 		}
 	}
@@ -94,7 +100,7 @@ func (p *Planner) undoable(ctx context.Context, r runs.Run, c model.Cluster) (mo
 		if err != nil {
 			return err
 		}
-		last, err := lastUpdate(tx, c.Name)
+		last, err := lastUpdate(tx, c.Name, osupdates.Undo.Name)
 		if err != nil {
 			return err
 		}
@@ -169,6 +175,9 @@ func requireUpdate(id string, r runs.Run, isVisible bool, operation string, alte
 	case r.OnGroup():
 		return model.Refuse(model.Advise("Name the run of one cluster. To list them, type %s.", show), "run %s was for a group of clusters", id)
 	case r.Request.Operation != operation || r.Request.Definition != "":
+		if osupdates.IsPatch(r.Request) || stacks.IsUpdate(r.Request) { // The other undo takes that run back.
+			alternative = model.OfferTo("find its undo", model.Typed("undo "+id))
+		}
 		return model.Refuse(alternative, "run %s was %s, and this command undoes only %s",
 			id, model.Code(r.Request.Operation), model.Code(operation))
 	case !r.State.Final():

@@ -31,8 +31,8 @@ type Surroundings struct {
 	Now time.Time
 	// Knows reports whether the cluster has a service, a pending package or a database with a name. It may be nil.
 	Knows func(name string) bool
-	// LastUpdate returns the ID of the run that an undo takes back, or "". It may be nil.
-	LastUpdate func() string
+	// LastUpdate returns the ID of the run that the named undo, such as `os undo`, takes back, or "". It may be nil.
+	LastUpdate func(undo string) string
 }
 
 // GuessFrom guesses what a person meant by a text that Parse refused, such as `os status` for "what updates are pending". around contains
@@ -489,12 +489,12 @@ func (syn synonym) arguments(op model.Operation, s sentence, names []string, aro
 		}
 	}
 
-	isUndo := op.Name == "os undo"
+	isUndo := ops.IsUndo(model.Request{Operation: op.Name})
 	takesID := op.Builtin && len(op.Params) > 0 && op.Params[0].Name == "ID"
 	takesRun := isUndo || takesID
 	undoesLastUpdate := isUndo && s.runID == ""
 	if undoesLastUpdate && around.LastUpdate != nil {
-		s.runID = around.LastUpdate()
+		s.runID = around.LastUpdate(op.Name)
 	}
 
 	// A command on backups (asSeries) takes a path with --file, or the name of the backed-up data, such as a database, with --of.

@@ -14,8 +14,10 @@ import (
 
 var around = grammar.Surroundings{Hosts: []string{"web1", "web2"}, Schedules: []string{"weekly-patch"},
 	Clusters: []string{"prod", "prod-us"}, Knows: func(name string) bool { return name == "nginx" || name == "shop" },
-	Now:        time.Date(2027, time.January, 9, 12, 0, 0, 0, time.UTC),
-	LastUpdate: func() string { return "k3v9t2abcd" }}
+	Now: time.Date(2027, time.January, 9, 12, 0, 0, 0, time.UTC),
+	LastUpdate: func(undo string) string {
+		return map[string]string{"os undo": "k3v9t2abcd", "stacks undo": "p7m2w4abcd"}[undo]
+	}}
 
 // outcome returns "runs COMMAND", "offers COMMAND", "names COMMAND" for advice without a button, or "" without a guess.
 func outcome(text string, c model.Catalogue) string {
@@ -72,6 +74,23 @@ func TestGuessesOnPlainHosts(t *testing.T) {
 		"is db7 down":                      "offers status",
 		`reboot web1 --reason "it's hung"`: `offers os reboot --all --node web1 --reason "it's hung"`,
 		"hold nginx":                       "offers os status",
+
+		"docker pull":                   "offers stacks status",
+		"docker compose pull":           "offers stacks status",
+		"compose pull shop":             "offers stacks status shop",
+		"watchtower":                    "offers stacks status",
+		"update images":                 "offers stacks update",
+		"update the containers on web1": "offers stacks update --node web1",
+		"update the image of shop":      "offers stacks update shop",
+		"dont update images":            "offers schedule list",
+		"docker images":                 "runs stacks status",
+		"any image updates?":            "runs stacks status",
+		"are the containers up to date": "runs stacks status",
+		"roll back the containers":      "offers stacks undo p7m2w4abcd",
+		"undo the image of shop":        "offers stacks undo p7m2w4abcd shop",
+		"restart docker":                "offers restart docker",
+		"update docker":                 "offers os patch docker",
+		"logs of docker":                "runs logs docker",
 
 		"restore /srv/Up/3.jpg":              "offers backups restore latest --file /srv/Up/3.jpg",
 		"restore --file /srv/3.jpg":          "offers backups restore latest --file /srv/3.jpg",

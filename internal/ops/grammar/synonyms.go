@@ -63,7 +63,8 @@ const (
 	machines   = "host node server machine box boxes inventory fleet"
 	trouble    = "status health healthy state ok okay good fine alive up down broken wrong problem issue trouble alert ping check " +
 		"dead work working"
-	outcomes = "ok okay good fine work worked succeed succeeded successful fail failed"
+	containers = "compose container image stack" // The word docker isn't here, because it also names a package and a service.
+	outcomes   = "ok okay good fine work worked succeed succeeded successful fail failed"
 )
 
 // The words of idle mean nothing for any command. The further words of fillers mean nothing for a change.
@@ -85,8 +86,9 @@ const (
 )
 
 const (
-	toInstall = "To install updates, type %s. Without --all or a name, that means the security updates."
-	toBackUp  = "To take a backup, type %s."
+	toInstall      = "To install updates, type %s. Without --all or a name, that means the security updates."
+	toUpdateStacks = "To back the stacks up and give them their new images, type %s."
+	toBackUp       = "To take a backup, type %s."
 )
 
 // synonyms is the table that guesses come from. The first match wins, so the more specific entries come first.
@@ -118,6 +120,18 @@ var synonyms = []synonym{
 		onALS: "schedule list"},
 	{words: "schedule scheduled", onHosts: "schedule list", onALS: "schedule list",
 		advice: "Schedules are in alsbot's config, and --at starts one command later. To list the schedules, type %s."},
+
+	{words: containers + " + " + undoing, answers: "last latest update", onHosts: "stacks undo", names: asArgument,
+		advice: "To bring back the images from before an update, type %s."},
+	{words: containers + " + updates outdated uptodate upgradable " + waiting, answers: "new update", onHosts: "stacks status",
+		names: asArgument},
+	{words: containers + " + update upgrade + " + showing, answers: "new", onHosts: "stacks status", names: asArgument},
+	{words: containers + " + pull", onHosts: "stacks status", names: asArgument,
+		advice: "alsbot pulls an image only in `stacks update`, which also restarts its services. To see which images are new, type %s."},
+	{words: containers + " + update upgrade", onHosts: "stacks update", names: asArgument, advice: toUpdateStacks},
+	{words: "watchtower diun", onHosts: "stacks status",
+		advice: "alsbot installs new images with `stacks update`, which a schedule can run. To see which images are new, type %s."},
+	{words: "image stack", answers: containers + " new", onHosts: "stacks status", alone: true},
 
 	{words: "undo rollback revert", answers: "last latest change restore", onHosts: "undo", onALS: "undo", names: asArgument, alone: true},
 
@@ -213,4 +227,6 @@ const (
 
 // phrases replaces several words by the one word that has their meaning.
 var phrases = strings.NewReplacer(" back up ", " backup ", " backed up ", " backup ", " roll back ", " rollback ", " take back ", " undo ",
-	" up to date ", " uptodate ", " turn off ", " pause ", " turn on ", " resume ", " need to ", " to ")
+	" up to date ", " uptodate ", " turn off ", " pause ", " turn on ", " resume ", " need to ", " to ",
+	" docker compose ", " compose ", " docker-compose ", " compose ", " docker pull ", " image pull ", " docker images ", " images ",
+	" docker image ", " image ", " docker containers ", " containers ", " docker container ", " container ")

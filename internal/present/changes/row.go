@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/machine/changelog"
 	"alsbot/internal/model"
 	"alsbot/internal/ops"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/work"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/runs"
@@ -39,7 +40,7 @@ type Row struct {
 	FromRecord bool `json:"from_record,omitempty"`
 	// NotRecorded contains the JSON names of the fields that are empty because they were not recorded.
 	NotRecorded []string `json:"not_recorded,omitempty"`
-	// Hosts contains the hosts on which `os patch` installed packages, whatever the run's result. CVEs contains the IDs that the
+	// Hosts contains the hosts on which the run installed packages or images, whatever the run's result. CVEs contains the IDs that the
 	// changelogs of those packages name. HostsUnknown is true if the run still runs, or if an earlier version of alsbot recorded it.
 	Hosts        []string `json:"hosts,omitempty"`
 	CVEs         []string `json:"cves,omitempty"`
@@ -100,7 +101,8 @@ func (idx *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	// ByHost means that the run logs what it installs on each host. If it ended without such an entry, it installed nothing.
 	hasEndedWithRecord := change.ByHost && r.Result != runs.Running
 	areHostsRecorded := len(r.Installed) > 0 || hasEndedWithRecord
-	plannedPackages := change.Operation == osupdates.Patch.Name && len(r.Software) > 0
+	listsHosts := slices.Contains([]string{osupdates.Patch.Name, stacks.Update.Name, stacks.Undo.Name}, change.Operation)
+	plannedPackages := listsHosts && len(r.Software) > 0
 	r.HostsUnknown = plannedPackages && !areHostsRecorded
 
 	r.CVEs = r.namedCVEs()

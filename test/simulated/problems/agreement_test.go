@@ -236,7 +236,9 @@ func (m team) compareReads() {
 				continue
 			}
 
-			isOfPart := func(e problem.Entry) bool { return slices.Contains(parts, e.Kind.Part()) }
+			isOfPart := func(e problem.Entry) bool { // Images belong to the patches, but `os status` doesn't read them.
+				return slices.Contains(parts, e.Kind.Part()) && !problem.Problem{Kind: e.Kind}.IsAboutImages()
+			}
 			v, mustWarn := alone.Verdict, slices.ContainsFunc(tr.needy, isOfPart)
 			mayWarn := tr.acts() || tr.isInDoubt
 			if v.Concern != member.Verdict.Concern || (mustWarn && !v.Concern) || (v.Concern && !mayWarn) {
