@@ -37,7 +37,7 @@ jobs:
         with:
           node-version: "26"
           package-manager-cache: false
-      - name: Install micromamba, for the database servers that Debian lacks
+      - name: Install micromamba, for Compose and the database servers that Debian lacks
         uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
