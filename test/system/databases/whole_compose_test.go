@@ -191,6 +191,7 @@ func photosOf(n *hostbed.Node) string {
 }
 
 func TestAStackThatWasStartedFirstIsReplaced(t *testing.T) {
+	sweep.Nightly(t)
 	s := newComposeSite(t, "sources: [{compose: all}], "+encryptedCopies(t))
 	n := s.web1
 	startPhotos(n)

@@ -42,6 +42,7 @@ func homelabOf(n *hostbed.Node) string {
 }
 
 func TestAVerifiedBackupBringsABusyHostBack(t *testing.T) {
+	sweep.Nightly(t)
 	s := newStackSite(t, "sources: ["+allStacks+"], "+encryptedCopies(t))
 	n := s.web1
 	startBank(n)

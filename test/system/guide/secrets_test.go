@@ -58,6 +58,7 @@ func (m *team) loseAlsbotAndRecover() {
 }
 
 func TestOnlyTheTeamGetsEverythingBack(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	m := newTeamOf(t, []string{"db1"}, "spare")
 	m.spare = m.Nodes[len(m.Nodes)-1]

@@ -80,6 +80,7 @@ func (s site) badExtensionAmong(keys string, updates []hostbed.Package) {
 }
 
 func TestABadExtensionAmongAllUpdatesOfAServerInUse(t *testing.T) {
+	sweep.Nightly(t)
 	s := newInUse(t, "")
 	s.badExtensionAmong("roll: {observe: 10s}\n", s.web1.DebianUpdates(suite))
 }

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"alsbot/internal/runs"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
 // The archive has shop 2 and 3 with the same fault, and an admin's pin on web2 comes to beat alsbot's.
 func TestUnattendedUpgradesDoesNotSpreadABadVersion(t *testing.T) {
+	sweep.Nightly(t)
 	s := newServers(t, 2, brief)
 	web2 := s.Nodes[1]
 	s.withUnattendedUpgrades(s.Nodes...)
