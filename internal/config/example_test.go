@@ -124,6 +124,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 		got.Windows, got.Addresses, got.Nodes, got.Backup.AgeRecipients = nil, nil, nil, nil
 		got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
 		got.OS.NeverRestart = nil
+		got.Stacks.Exclude = nil
 		got.Roll.Ignore = nil
 		got.Backup.Sources, got.Backup.Ignore = nil, nil
 		if !reflect.DeepEqual(got, want) {
