@@ -11,8 +11,9 @@ import (
 
 // Images is what the config and the store say about the images of a cluster. It is read for each plan, and isn't stored.
 type Images struct {
-	// Exclude is stacks.exclude.
-	Exclude []string
+	// Exclude is stacks.exclude. ExcludeOn contains, by host, the patterns of the other clusters that list the same machine.
+	Exclude   []string
+	ExcludeOn map[string][]string
 	// Known contains the last reading of each host, and Holds the images that are held back, by digest.
 	Known map[string]machine.ImageReading
 	Holds map[string]machine.ImageHold

@@ -53,6 +53,16 @@ func TestLimitsHoldOnTheSharedMachinesOnly(t *testing.T) {
 	}
 }
 
+func TestAnExcludedStackIsExcludedUnderEachNameOfItsMachine(t *testing.T) {
+	db := hostsAt("db", "b", "c")
+	db.Stacks.Exclude = []string{"shop/db"}
+	cfg := &config.Config{Clusters: []config.Cluster{db, hostsAt("fleet", "a", "b")}}
+
+	if got := SharedStackExclusions(cfg, "fleet"); !reflect.DeepEqual(got, map[string][]string{"b": {"shop/db"}}) {
+		t.Errorf("the exclusions of fleet are %q", got)
+	}
+}
+
 func TestOldKernelsAreRemovedOnlyIfAllNamesAgree(t *testing.T) {
 	on := config.OS{RemoveOldKernels: true}
 	fleet, web := hostsAt("fleet", "a", "b", "c"), hostsAt("web", "a")

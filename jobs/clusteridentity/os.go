@@ -63,6 +63,19 @@ func addSharedLimits(limits *model.OS, c config.Cluster, node string, other conf
 	}
 }
 
+// SharedStackExclusions returns, by host of a cluster, the patterns of stacks.exclude in the other clusters that list the same machine.
+func SharedStackExclusions(cfg *config.Config, cluster string) (byHost map[string][]string) {
+	machines := cfg.Machines()
+	for _, listed := range machines.Of(cluster) {
+		for _, name := range machines.Names(listed.ID) {
+			if other, _ := cfg.Cluster(name.Cluster); other.Name != cluster && other.IsHosts() {
+				byHost = withPatterns(byHost, listed.Node, other.Stacks.Exclude)
+			}
+		}
+	}
+	return byHost
+}
+
 // withPatterns adds patterns to those of a node. The map stays nil while it is empty.
 func withPatterns(byNode map[string][]string, node string, patterns []string) map[string][]string {
 	if len(patterns) == 0 {

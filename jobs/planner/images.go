@@ -13,6 +13,7 @@ import (
 	"alsbot/internal/records/machinestore"
 	"alsbot/internal/runs"
 	"alsbot/jobs/access"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/store"
 )
 
@@ -22,6 +23,7 @@ import (
 func (p *Planner) addImages(ctx context.Context, r runs.Run, c *model.Cluster) error {
 	configured, _ := p.Config.Cluster(c.Name)
 	c.Images = model.Images{Exclude: configured.Stacks.Exclude, Known: map[string]machine.ImageReading{}}
+	c.Images.ExcludeOn = clusteridentity.SharedStackExclusions(p.Config, c.Name)
 
 	err := p.Store.View(ctx, func(tx store.Tx) error {
 		states, err := machinestore.States(tx, c.Name)
@@ -105,6 +107,7 @@ func (p *Planner) imageTest(ctx context.Context, r runs.Run) (*model.ImageTest, 
 	}
 	configured, _ := p.Config.Cluster(terms.On)
 	staging.Images.Exclude = configured.Stacks.Exclude
+	staging.Images.ExcludeOn = clusteridentity.SharedStackExclusions(p.Config, terms.On)
 
 	hosts := staging.NodeNames()
 	hosts = hosts[:min(len(hosts), model.MaxWitnesses)]

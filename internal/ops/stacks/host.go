@@ -120,7 +120,7 @@ func readHost(c model.Cluster, name string, rs model.Results) *host {
 
 	for _, project := range projects {
 		s := &stack{Stack: project, host: h, containers: containers[project.Name]}
-		s.readServices(c.Images.Exclude)
+		s.readServices(slices.Concat(c.Images.Exclude, c.Images.ExcludeOn[name]))
 		h.stacks = append(h.stacks, s)
 	}
 
