@@ -2,6 +2,8 @@ package app
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"alsbot/app/directread"
 	"alsbot/internal/backup/hostbackup"
@@ -9,7 +11,9 @@ import (
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/coverage"
+	"alsbot/internal/model/source"
 	"alsbot/internal/ops/configured"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/text/prose"
 )
@@ -39,7 +43,7 @@ func (c *checker) warnAboutUnprotectedData(ctx context.Context, cfg *config.Conf
 }
 
 // warnAboutMissingSchedules warns about the hosts that no schedule patches, and about the clusters whose backup.sources no schedule
-// backs up.
+// backs up. It checks the schedules for stacks too.
 func (c *checker) warnAboutMissingSchedules(cfg *config.Config) {
 	machines := cfg.Machines()
 	ids := machines.IDs()
@@ -72,5 +76,46 @@ func (c *checker) warnAboutMissingSchedules(cfg *config.Config) {
 			c.report("warn", "clusters "+cl.Name, "no schedule patches %s: to add one with `os patch`, see docs/patch-week.md",
 				prose.List(unpatched))
 		}
+
+		if cl.IsHosts() {
+			c.warnAboutStackSchedules(cfg, cl)
+		}
 	}
+}
+
+// warnAboutStackSchedules warns if no schedule looks for new images of the stacks that a cluster backs up. It also warns about each
+// scheduled update that would leave its stacks alone for lack of a backup.
+func (c *checker) warnAboutStackSchedules(cfg *config.Config, cl config.Cluster) {
+	hasStacks := len(configured.StackSources(cl, cl.HostNames()...)) > 0
+	if hasStacks && len(configured.Schedules(cfg, cl, stacks.Status.Name, stacks.Update.Name)) == 0 {
+		c.report("warn", "clusters "+cl.Name, "no schedule looks for new images of its stacks: to add one with `stacks status`, "+
+			"see docs/stack-updates.md")
+	}
+
+	if configured.IsStaging(cfg, cl) { // An update needs no backup there.
+		return
+	}
+
+	for _, s := range configured.Schedules(cfg, cl, stacks.Update.Name) {
+		if unsaved := stacksWithoutSource(cl, s); unsaved != "" {
+			c.report("warn", "schedules "+s.Name, "`stacks update` needs a backup first, and no source of @%s backs up %s: "+
+				"add `{compose: all}` to backup.sources", cl.Name, unsaved)
+		}
+	}
+}
+
+// stacksWithoutSource names the stacks of a scheduled update that have no source on any of its hosts, or returns "".
+func stacksWithoutSource(cl config.Cluster, update configured.Schedule) string {
+	sources := configured.StackSources(cl, update.Hosts(cl)...)
+	if len(sources) == 0 {
+		return "the stacks of its hosts"
+	}
+
+	var unsaved []string
+	for _, stack := range update.Request.Args {
+		if !slices.ContainsFunc(sources, func(s source.Source) bool { return s.HasStack(stack) }) {
+			unsaved = append(unsaved, source.StackName(stack))
+		}
+	}
+	return strings.Join(unsaved, " or ")
 }

@@ -12,6 +12,7 @@ import (
 	"alsbot/internal/config/timetable"
 	"alsbot/internal/model"
 	"alsbot/internal/ops/configured"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
 	"alsbot/internal/text/prose"
@@ -126,12 +127,12 @@ const patchInstall = "patch install"
 func knownSchedulesOf(cfg *config.Config, cl config.Cluster, cluster model.Cluster) (schedules []knownSchedule) {
 	operations := []string{backup.ExportCluster.Name, backup.ExportNode.Name, patchInstall, "patch status"}
 	if cl.IsHosts() {
-		operations = []string{archives.TakeSources}
+		operations = []string{archives.TakeSources, stacks.Update.Name, stacks.Status.Name}
 	}
 	operations = append(operations, osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)
 
 	for _, s := range configured.Schedules(cfg, cl, operations...) {
-		// With a budget of 1, a single unusable node makes the schedule fail. Only a rolling patch or reboot may tolerate more.
+		// With a budget of 1, a single unusable node makes the schedule fail. A roll may tolerate more.
 		known := knownSchedule{Schedule: s, budget: 1}
 		known.hasHooks = slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool {
 			return known.runsAnyOf(h.Around) && h.AppliesTo(cl.Name) && len(h.Before) > 0
@@ -142,12 +143,15 @@ func knownSchedulesOf(cfg *config.Config, cl config.Cluster, cluster model.Clust
 			known.nodes, _ = hostbackup.HostsWithSources(s.Request, cluster) // An invalid choice of hosts gives no nodes.
 		case known.isExport():
 			known.nodes = []string{archives.ExportNode(s.Request, cluster)}
-		case known.isRoll(), known.runsAnyOf(osupdates.Status.Name):
+		case known.isRoll(), known.runsAnyOf(osupdates.Status.Name, stacks.Status.Name):
 			choice, _ := roll.Choose(s.Request, cluster)
 			known.nodes = choice.Nodes
 		}
 		if known.isRoll() {
 			known.budget = cl.Budget()
+		}
+		if known.runsAnyOf(stacks.Status.Name) { // It succeeds if it can read any host.
+			known.budget = len(known.nodes)
 		}
 
 		schedules = append(schedules, known)
@@ -165,7 +169,9 @@ func (s knownSchedule) isExport() bool {
 	return s.runsAnyOf(backup.ExportCluster.Name, backup.ExportNode.Name)
 }
 
-func (s knownSchedule) isRoll() bool { return s.runsAnyOf(osupdates.Patch.Name, osupdates.Reboot.Name) }
+func (s knownSchedule) isRoll() bool {
+	return s.runsAnyOf(osupdates.Patch.Name, osupdates.Reboot.Name, stacks.Update.Name)
+}
 
 // ownNodesAmong returns those of the given nodes that the schedule works on.
 func (s knownSchedule) ownNodesAmong(nodes []string) []string {
@@ -179,7 +185,7 @@ func (s knownSchedule) ownNodesAmong(nodes []string) []string {
 }
 
 // nodesBlockedBy returns the nodes on which a fault, such as a missing sudo, prevents the schedule's work. It returns nil if the
-// schedule's command doesn't need what is missing. A roll is a rolling patch or reboot, and an export is a backup of ALS.
+// schedule's command doesn't need what is missing. A roll is a patch, a reboot or an update of stacks. An export is a backup of ALS.
 func (s knownSchedule) nodesBlockedBy(f fault) []string {
 	var matters bool
 	switch f.cause {
@@ -188,7 +194,7 @@ func (s knownSchedule) nodesBlockedBy(f fault) []string {
 	case noSudo:
 		matters = !s.isExport()
 	case noApt:
-		matters = s.isRoll() || s.runsAnyOf(osupdates.Status.Name)
+		matters = s.runsAnyOf(osupdates.Patch.Name, osupdates.Reboot.Name, osupdates.Status.Name)
 	case noSource:
 		// A hook runs before the backup, and may create the missing path or mount the missing directory.
 		matters = s.runsAnyOf(archives.TakeSources) && !s.hasHooks

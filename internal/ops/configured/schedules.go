@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/config"
 	"alsbot/internal/kato"
 	"alsbot/internal/model"
+	"alsbot/internal/model/source"
 	"alsbot/internal/ops"
 	"alsbot/internal/ops/grammar"
 	"alsbot/internal/patch/roll"
@@ -35,10 +36,7 @@ func (s Schedule) Hosts(cluster config.Cluster) []string {
 func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (schedules []Schedule) {
 	var catalogue model.Catalogue
 	for _, name := range operations {
-		replaces := func(p config.Procedure) bool {
-			return p.Name == name && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name))
-		}
-		if !slices.ContainsFunc(cfg.Procedures, replaces) {
+		if !IsReplaced(cfg, c, name) {
 			catalogue = append(catalogue, ops.Lookup(Kind(c), name))
 		}
 	}
@@ -60,6 +58,24 @@ func Schedules(cfg *config.Config, c config.Cluster, operations ...string) (sche
 	}
 
 	return schedules
+}
+
+// IsReplaced reports whether one of the team's procedures takes the place of a built-in operation on a cluster.
+func IsReplaced(cfg *config.Config, c config.Cluster, operation string) bool {
+	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool {
+		return p.Name == operation && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name))
+	})
+}
+
+// StackSources returns the entries of backup.sources that back up Compose stacks on at least one of some hosts of a cluster.
+func StackSources(c config.Cluster, hosts ...string) (sources []source.Source) {
+	for _, s := range Sources(c) {
+		appliesTo := func(h config.Host) bool { return slices.Contains(hosts, h.Name) && s.IsOn(h.Name, h.Roles) }
+		if s.Kind == source.Compose && slices.ContainsFunc(c.Hosts, appliesTo) {
+			sources = append(sources, s)
+		}
+	}
+	return sources
 }
 
 // PatchSchedule returns the first schedule that installs the pending patches or updates on all machines of a cluster, or the zero Schedule.
