@@ -25,11 +25,11 @@ import (
 
 // Flags are the answers from the command line. The first call asks for the missing answers. A later call leaves those settings alone.
 type Flags struct {
-	Cluster, Copies, Patch, Zone, Mail, SMTP, MailFrom, Ping, Restic string
-	Staging, Ignore, Paths, Remove                                   []string
-	Slack, NoSlack, AcceptsHostKeys, NewKey                          bool
-	Encrypt, NoEncrypt, KeysSaved                                    bool
-	All                                                              *bool
+	Cluster, Copies, Patch, UpdateStacks, Zone, Mail, SMTP, MailFrom, Ping, Restic string
+	Staging, Ignore, Paths, Remove                                                 []string
+	Slack, NoSlack, AcceptsHostKeys, NewKey                                        bool
+	Encrypt, NoEncrypt, KeysSaved                                                  bool
+	All                                                                            *bool
 }
 
 // InputError is a wrong or missing flag.

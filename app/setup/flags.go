@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,6 +50,7 @@ func (s *Setup) applyFlags(ctx context.Context) (err error) {
 
 	s.options = change.Options{Cluster: s.Cluster, Zone: s.Zone, NoSlack: s.NoSlack, NewKey: s.NewKey, IsUnattended: s.TakesDefaults,
 		Ignore: parseNames(s.Ignore), Paths: parseNames(s.Paths)}
+	s.options.IsBare = len(s.Wanted) == 0 && reflect.ValueOf(s.Flags).IsZero()
 	if s.options.Staging, err = parseHosts(s.Staging); err != nil {
 		return flagError("staging", err)
 	}
@@ -86,6 +88,9 @@ func (s *Setup) checkFlags() error {
 	}
 	if isRemotePlainHTTP(os.Getenv("ALSBOT_SLACK__API_URL")) {
 		return InputError{errors.New("ALSBOT_SLACK__API_URL would send the tokens unencrypted. Use https, or a loopback address")}
+	}
+	if _, err := parseCron(cmp.Or(s.UpdateStacks, none)); err != nil {
+		return flagError(updateStacksFlag, err)
 	}
 	if s.Slack && s.NoSlack {
 		return flagError("slack", errors.New("it contradicts --no-slack. Leave one of them out"))

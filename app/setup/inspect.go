@@ -11,7 +11,6 @@ import (
 	"alsbot/app/setup/service"
 	"alsbot/executor"
 	"alsbot/internal/model/coverage"
-	"alsbot/internal/model/source"
 	"alsbot/internal/text/hostform"
 	"alsbot/internal/text/prose"
 )
@@ -70,13 +69,13 @@ func (s *Setup) inspect(ctx context.Context) error {
 
 // inspectNamedData searches for data on the hosts of the config that --paths or --ignore apply to, such as web1 for `--paths web1:/opt`.
 // The new backup entries and their exclusions depend on what is there. For --ignore, that is only true of a host with Compose stacks.
+// It also searches the hosts of staging if the schedules for stacks depend on them.
 func (s *Setup) inspectNamedData(ctx context.Context) error {
 	var names []string
 	for _, h := range s.present().Hosts {
-		hasStacks := slices.ContainsFunc(h.Terms.Sources, func(src source.Source) bool { return src.Kind == source.Compose })
 		getsPath := h.HasBackups() && anyAppliesTo(s.options.Paths.Adds, h.Name)
-		getsExclusion := hasStacks && anyAppliesTo(s.options.Ignore.Adds, h.Name)
-		if getsPath || getsExclusion {
+		getsExclusion := h.BacksUpStacks && anyAppliesTo(s.options.Ignore.Adds, h.Name)
+		if getsPath || getsExclusion || s.mayTestStacks(h) {
 			names = prose.Unique(append(names, h.Name))
 		}
 	}

@@ -51,7 +51,7 @@ func (s *Setup) showOutcome(outcome service.Outcome) {
 		s.showProtection(outcome)
 	}
 
-	changesSchedules := s.Zone != "" || s.Patch != "" || s.Slack || s.NoSlack
+	changesSchedules := s.Zone != "" || s.Patch != "" || s.UpdateStacks != "" || s.Slack || s.NoSlack
 	if s.isGeneralCall() || changesSchedules {
 		s.List("Runs next:", describeScheduled(outcome.Next))
 	}
@@ -82,10 +82,11 @@ func describeScheduled(next []service.Scheduled) (lines []string) {
 	return lines
 }
 
-// isGeneralCall reports whether the call names hosts, or changes nothing. Any other call has one subject, and its output keeps to that.
+// isGeneralCall reports whether the call names hosts, has no flags, or changes nothing. Any other call has one subject, and its output
+// keeps to that.
 func (s *Setup) isGeneralCall() bool {
 	changesNothing := len(s.preview.Lines) == 0 && !s.NewKey && len(s.Remove) == 0
-	return len(s.options.Servers) > 0 || changesNothing
+	return len(s.options.Servers) > 0 || changesNothing || s.options.IsBare
 }
 
 // showProtection lists the data that has a verified backup and a safe copy, and then the data that doesn't, with the reason.
@@ -179,6 +180,9 @@ func (s *Setup) toDoList() (lines []string) {
 
 	// This advice only appears if the command line names hosts, or changes nothing.
 	if s.isGeneralCall() {
+		if clusters := s.clustersWithoutStackUpdates(); len(clusters) > 0 {
+			add("No schedule updates the stacks of "+prose.List(clusters)+". To update them each week:", stackUpdatesCommand)
+		}
 		if !cfg.HasPing {
 			add("If this machine dies, nobody hears of it. A monitor such as healthchecks.io notices that:", "alsbot setup --ping URL")
 		}

@@ -43,23 +43,14 @@ func (s *Setup) tryPatchAnswer(ctx context.Context, answer string) error {
 		return err
 	}
 
-	// A cron line with both a day of the month and a weekday runs on either, which people seldom mean.
-	needsConfirmation := hasTwoKindsOfDay(cron)
-	if needsConfirmation {
-		about := describeNextTimes(change.Patch{Cron: cron, Zone: s.preview.Config.Zone})
-		isMeant, err := s.Confirm(ctx, dialog.Question{About: about, Prompt: "Is that what you mean?", Default: "no"})
-		if err != nil {
-			return err
-		}
-		if !isMeant {
-			return errors.New("name either a weekday or days of the month")
-		}
+	if err := s.confirmDays(ctx, cron, describeNextTimes); err != nil {
+		return err
 	}
 
 	if err := s.tryOptions(ctx, func(o *change.Options) { o.Patch = &cron }); err != nil {
 		return err
 	}
-	if needsConfirmation { // The question has shown the dates already.
+	if hasTwoKindsOfDay(cron) { // The question has shown the dates already.
 		return nil
 	}
 
@@ -68,6 +59,24 @@ func (s *Setup) tryPatchAnswer(ctx context.Context, answer string) error {
 			s.Show(describeNextTimes(patch))
 			break
 		}
+	}
+	return nil
+}
+
+// confirmDays returns an error if a cron line has both a day of the month and a weekday, and the person didn't mean that.
+// Such a line runs on either. describe says when a schedule runs.
+func (s *Setup) confirmDays(ctx context.Context, cron string, describe func(change.Patch) string) error {
+	if !hasTwoKindsOfDay(cron) {
+		return nil
+	}
+
+	about := describe(change.Patch{Cron: cron, Zone: s.preview.Config.Zone})
+	isMeant, err := s.Confirm(ctx, dialog.Question{About: about, Prompt: "Is that what you mean?", Default: "no"})
+	if err != nil {
+		return err
+	}
+	if !isMeant {
+		return errors.New("name either a weekday or days of the month")
 	}
 	return nil
 }
@@ -84,15 +93,28 @@ func inDays(d time.Duration) string { return prose.Count(int(d.Round(day)/day), 
 // describeNextTimes names the next three times of a patch schedule, and says how long a security fix may wait for the schedule.
 // It returns "" for a cron line that can't be parsed.
 func describeNextTimes(patch change.Patch) string {
+	text, wait := nextTimes(patch)
+	if text == "" {
+		return ""
+	}
+
+	// Such a schedule only installs updates that have been on staging for a while.
+	if patch.IsTested {
+		wait += timeOnStaging
+	}
+	return text + " A new security fix waits up to " + inDays(max(wait, day)) + "."
+}
+
+// nextTimes names the next three times of a schedule, and returns the longest wait for it. text is "" for a cron line that can't be parsed.
+func nextTimes(patch change.Patch) (text string, wait time.Duration) {
 	times, err := timetable.Parse(patch.Cron, patch.Zone)
 	if err != nil {
-		return ""
+		return "", 0
 	}
 
 	// The longest wait is the largest gap between two runs within a year.
 	const datesShown = 3
 	var dates []string
-	var wait time.Duration
 	first := times.Next(time.Now())
 	for at := first; !at.IsZero(); at = times.Next(at) {
 		if len(dates) < datesShown {
@@ -107,16 +129,11 @@ func describeNextTimes(patch change.Patch) string {
 		}
 	}
 
-	// Such a schedule only installs updates that have been on staging for a while.
-	if patch.IsTested {
-		wait += timeOnStaging
-	}
-
-	text := "The next times are " + prose.Series(dates) + ". A new security fix waits up to " + inDays(max(wait, day)) + "."
+	text = "The next times are " + prose.Series(dates) + "."
 	if hasTwoKindsOfDay(patch.Cron) {
 		text = "This cron line means each of its days of the month, and also each of its weekdays. " + text
 	}
-	return text
+	return text, wait
 }
 
 // hasTwoKindsOfDay reports whether a cron line has both days of the month and weekdays, which people often take for "the first Sunday".

@@ -16,7 +16,7 @@ import (
 // showPlan shows the changes to the config, their consequences, any warnings, and the steps that setup is about to take.
 func (s *Setup) showPlan() {
 	s.showConfigLines()
-	s.List("With this config:", slices.Concat(s.describeAccess(), s.describePatching(), s.preview.Notes))
+	s.List("With this config:", slices.Concat(s.describeAccess(), s.describePatching(), s.describeStackSchedules(), s.preview.Notes))
 
 	changesCopiesOrHosts := s.options.Copies != "" || len(s.options.Servers) > 0
 	if exposedHosts := s.hostsBesideCopies(); len(exposedHosts) > 0 && changesCopiesOrHosts {

@@ -16,7 +16,8 @@ import (
 func (s *Setup) ask(ctx context.Context) error {
 	steps := []func(context.Context) error{
 		s.chooseEncryption, s.applyMailFlags, s.applyCopiesFlag, s.plan, s.askStaging, s.askIgnore, s.askMerge, s.askCopies, s.askRestic,
-		s.askPatch, s.applyAllFlag, s.offerAll, s.askSlack, s.askMail, s.examinePresentCopyDir,
+		s.askPatch, s.applyAllFlag, s.offerAll, s.applyStackUpdatesFlag, s.askStackUpdates, s.askSlack, s.askMail,
+		s.examinePresentCopyDir,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

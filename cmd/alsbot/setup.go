@@ -67,6 +67,7 @@ func (c *cli) setup() *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&s.Copies, "copies", "", "keep copies of the backups in this `directory`, or in s3://BUCKET/PREFIX")
 	flags.StringVar(&s.Patch, "patch", "", "patch at this `time`: a cron line, 'Thu 03:00', or never")
+	flags.StringVar(&s.UpdateStacks, "update-stacks", "", "update the images of Compose stacks at this `time`, as for --patch")
 	flags.StringSliceVar(&s.Staging, "staging", nil, "these `hosts` try each update first, and get no backups")
 	flags.StringSliceVar(&s.Ignore, "ignore", nil, "these `names` of paths, databases or containers need no backup")
 	flags.StringSliceVar(&s.Paths, "paths", nil, "also back up these `[HOST:]PATH`s, such as /home")

@@ -29,7 +29,8 @@ func TestAClusterInheritsStacksExclude(t *testing.T) {
 
 func TestAPatternOfStacksExcludeThatCanNeverMatchIsRefused(t *testing.T) {
 	for _, pattern := range []string{
-		"", "wiki, shop", "wiki,shop", "wiki;", "stack wiki", "db[1", "shop/db[1", "/srv/wiki", "wiki/", "@wiki", "ｗｉｋｉ", "https://ghcr.io/a/b",
+		"", "wiki, shop", "wiki,shop", "wiki;", "stack wiki", "db[1", "shop/db[1",
+		"/srv/wiki", "wiki/", "@wiki", "ｗｉｋｉ", "https://ghcr.io/a/b",
 	} {
 		_, err := config.Load(write(t, withHosts+"    stacks: {exclude: [blog, '"+pattern+"']}"), nil)
 		if err == nil || !strings.Contains(err.Error(), "stacks.exclude[1]") || strings.Contains(err.Error(), "\n") {

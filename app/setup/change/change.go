@@ -156,7 +156,7 @@ func newEditor(present Present, options Options) (e *editor, err error) {
 // edit makes all edits that the options ask for, and checks that no schedule broke.
 func (e *editor) edit() error {
 	err := e.runSteps(e.addServers, e.moveStaging, e.removeHosts, e.setZone, e.setCopies, e.addSources, e.addSchedules,
-		e.setSlack, e.setPatching, e.setAll, e.setMail, e.setPing, e.setEncryption, e.replaceKeys)
+		e.setSlack, e.setPatching, e.setAll, e.setStackUpdates, e.setMail, e.setPing, e.setEncryption, e.replaceKeys)
 	if err != nil {
 		return err
 	}

@@ -322,7 +322,7 @@ func TestRandomWishesChangeExactlyTheirKeysAndKeepAllComments(t *testing.T) {
 func wishAtRandom(random *rand.Rand, cfg *config.Config, newHost string) Options {
 	cl := &cfg.Clusters[random.IntN(len(cfg.Clusters))]
 	last := len(cl.Hosts) - 1
-	switch patches := patchSchedules(cfg, *cl); {
+	switch patches := patching.schedules(cfg, *cl); {
 	case len(patches) == 1 && patches[0].Group == "" && !patches[0].Request.Has("tested-on") && random.IntN(2) == 0:
 		cron := fmt.Sprintf("%d 2 * * Fri", random.IntN(60))
 		cfg.Schedules[cfg.ScheduleIndex(patches[0].Name)].Cron = cron

@@ -14,7 +14,8 @@ type Options struct {
 	Remove  []string
 
 	Staging, Ignore, Paths Names
-	// Seen contains the data of the known hosts that Ignore or Paths apply to. Unlike Servers, these hosts get no sources for other data.
+	// Seen contains the data of the known hosts that Ignore or Paths apply to, or that may have stacks for staging. Unlike Servers,
+	// these hosts get no sources for other data.
 	Seen map[string]coverage.Survey
 	// Merges replaces the single sources in Result.Mergeable by sources for a whole directory or stack.
 	Merges bool
@@ -35,6 +36,8 @@ type Options struct {
 	// Patch is a cron line, or "" for never. All says whether the schedules install all updates.
 	Patch *string
 	All   *bool
+	// UpdateStacks is a cron line, or "" for never.
+	UpdateStacks *string
 
 	Slack   *Slack
 	NoSlack bool
@@ -43,6 +46,8 @@ type Options struct {
 
 	NewKey bool
 
+	// IsBare is true for a call without hosts and flags. Such a call adds the usual schedules that the config lacks for its stacks.
+	IsBare bool
 	// IsUnattended is true if nobody reads the difference before it is applied.
 	IsUnattended bool
 }

@@ -17,6 +17,7 @@ import (
 	"alsbot/internal/model/source"
 	"alsbot/internal/ops/configured"
 	"alsbot/internal/text/prose"
+	"alsbot/jobs/clusteridentity"
 	"alsbot/jobs/reach"
 )
 
@@ -28,6 +29,10 @@ type Overview struct {
 	Patches      []Patch
 	Ignore       []string
 	Copies, Zone string
+
+	// StackUpdates contains the schedules that update stacks, and ImageChecks the clusters on which a schedule looks for new images.
+	StackUpdates []Patch
+	ImageChecks  []string
 
 	// HasTarget is true if `notify` has a target, and HasPing if a schedule pings a monitor.
 	HasSlack, HasTarget, HasPing bool
@@ -41,6 +46,8 @@ type Host struct {
 	Cluster, KnownHosts string
 	Terms               coverage.Terms
 	IsStaging, IsOwn    bool
+	// BacksUpStacks is true if a source of Compose stacks applies to the host.
+	BacksUpStacks bool
 	// RebootsSelf is os.reboot_self of the host's cluster.
 	RebootsSelf bool
 }
@@ -58,11 +65,25 @@ func (h Host) Paths() (paths []string) {
 	return paths
 }
 
-// Patch is a schedule that patches a cluster.
+// Patch is a schedule that patches a cluster, or that updates its stacks.
 type Patch struct {
 	Cluster, Cron, Zone string
 	// IsTested is true if the schedule waits for staging. Asks is true if it asks for an approval first.
 	IsALS, IsStaging, IsTested, Asks, InstallsAll bool
+	// UndoesFailures is true if alsbot takes a bad update back by itself.
+	UndoesFailures bool
+}
+
+// describe returns the routine's schedules of a cluster for an overview.
+func (r routine) describe(cfg *config.Config, cl config.Cluster) (described []Patch) {
+	for _, s := range r.schedules(cfg, cl) {
+		described = append(described, Patch{
+			Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: isStaging(cfg, cl),
+			IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: installsAll(s),
+			UndoesFailures: clusteridentity.OSOf(cfg, cl).UndoesFailures,
+		})
+	}
+	return described
 }
 
 // Host returns the first host of the config that is on the same machine as a server. Both must be of the same kind: either the core (the
@@ -92,11 +113,10 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 	for _, cl := range cfg.Clusters {
 		staging := isStaging(cfg, cl)
 		overview.Ignore = prose.Unique(append(overview.Ignore, cl.Backup.Ignore...))
-		for _, s := range patchSchedules(cfg, cl) {
-			overview.Patches = append(overview.Patches, Patch{
-				Cluster: cl.Name, Cron: s.Cron, Zone: s.Timezone, IsALS: !cl.IsHosts(), IsStaging: staging,
-				IsTested: s.Request.Has(model.FlagTestedOn), Asks: s.Ask > 0, InstallsAll: installsAll(s),
-			})
+		overview.Patches = append(overview.Patches, patching.describe(cfg, cl)...)
+		overview.StackUpdates = append(overview.StackUpdates, stackUpdates.describe(cfg, cl)...)
+		if ChecksImages(cfg, cl) {
+			overview.ImageChecks = append(overview.ImageChecks, cl.Name)
 		}
 
 		// An ALS cluster is listed as one host: its core, which is its main node.
@@ -114,6 +134,7 @@ func Describe(cfg *config.Config, isOwn func(executor.Target) bool) Overview {
 				Name: h.Name, Address: h.Address, User: cmp.Or(h.User, cl.User), Via: cl.Via, KeyFile: target.IdentityFile,
 				Cluster: cl.Name, KnownHosts: cl.KnownHosts, Terms: terms[h.Name],
 				IsStaging: staging, IsOwn: isOwn(target), RebootsSelf: cl.OS.RebootSelf,
+				BacksUpStacks: len(configured.StackSources(cl, h.Name)) > 0,
 			})
 		}
 	}

@@ -78,6 +78,7 @@ func (e *editor) addSchedules() error {
 	if getsFirstPlainHosts && e.pathByName("schedules", "updates") == nil {
 		e.appendSchedule("updates", config.GroupAll, "30 6 * * *", "os status", reportKey)
 	}
+	e.addImageChecks(reportKey)
 	if isFirstConfig {
 		e.addReport()
 	}
@@ -137,17 +138,34 @@ func (e *editor) addReport() {
 		e.freeName("schedules", "report"), yamledit.Scalar(first.Zone), channel))
 }
 
-// patchCommand returns the command that patches a cluster of this kind.
-func patchCommand(cl config.Cluster) string {
-	if cl.IsHosts() {
-		return "os patch"
-	}
-	return "patch install"
+// routine is a kind of update that setup schedules at a chosen time for production, and every night for staging.
+type routine struct {
+	// name and stagingName are the names of new schedules. verb says what the schedules do.
+	name, stagingName, verb string
+	// onHosts and onALS are the commands for the two kinds of cluster.
+	onHosts, onALS string
+	// testFlags follow --tested-on.
+	testFlags string
 }
 
-// patchSchedules returns the schedules that patch a whole cluster. It leaves out those that name packages, patches or nodes.
-func patchSchedules(cfg *config.Config, cl config.Cluster) (schedules []configured.Schedule) {
-	for _, s := range configured.Schedules(cfg, cl, patchCommand(cl)) {
+var patching = routine{name: "patching", stagingName: "staging", verb: "patch", onHosts: "os patch", onALS: "patch install",
+	testFlags: "--tested-for 2d --with-untestable"}
+
+// command returns the routine's command for a cluster, or "" if that kind of cluster has none.
+func (r routine) command(cl config.Cluster) string {
+	if cl.IsHosts() {
+		return r.onHosts
+	}
+	return r.onALS
+}
+
+// schedules returns the routine's schedules for a whole cluster. It leaves out those that name packages, patches, stacks or nodes.
+func (r routine) schedules(cfg *config.Config, cl config.Cluster) (schedules []configured.Schedule) {
+	if r.command(cl) == "" {
+		return nil
+	}
+
+	for _, s := range configured.Schedules(cfg, cl, r.command(cl)) {
 		if len(s.Request.Args) == 0 && !s.Request.Has(model.FlagNode) {
 			schedules = append(schedules, s)
 		}
@@ -164,7 +182,7 @@ func (e *editor) chosenClusterName() string {
 	return e.Cluster
 }
 
-// chosenClusters returns the clusters that --patch and --all apply to: the one that --name chooses, or else all.
+// chosenClusters returns the clusters that --patch, --all and --update-stacks apply to: the one that --name chooses, or else all.
 // Scratch clusters, which restore tests may wipe, never count.
 func (e *editor) chosenClusters() (clusters []config.Cluster) {
 	chosen := e.chosenClusterName()
@@ -183,17 +201,14 @@ func (e *editor) setPatching() error {
 	clusters := e.chosenClusters()
 	isOneCluster := e.chosenClusterName() != ""
 	changesPatching := e.Patch != nil || e.All != nil
-	if isOneCluster && changesPatching {
-		if len(clusters) == 0 {
-			return fmt.Errorf("the config has no cluster %q", e.Cluster)
-		}
-		if err := e.refuseGroupSchedule(clusters[0]); err != nil {
+	if changesPatching {
+		if err := e.checkChosenCluster(patching); err != nil {
 			return err
 		}
 	}
 
 	if e.Patch != nil && *e.Patch == "" { // The time is "never".
-		e.deletePatchSchedules(clusters)
+		e.deleteSchedules(patching, clusters)
 		return nil
 	}
 
@@ -207,13 +222,22 @@ func (e *editor) setPatching() error {
 	if err := e.reload(); err != nil {
 		return err
 	}
-	e.testOnStaging()
+	e.testOnStaging(patching, e.stagingClusters())
 	return nil
 }
 
-// refuseGroupSchedule returns an error if the schedule of a group patches a cluster, because a change would affect the whole group.
-func (e *editor) refuseGroupSchedule(cl config.Cluster) error {
-	for _, s := range patchSchedules(e.Config, cl) {
+// checkChosenCluster returns an error if --name chooses no cluster, or one that has the routine from the schedule of a group.
+// A change of that schedule would affect the whole group.
+func (e *editor) checkChosenCluster(r routine) error {
+	if e.chosenClusterName() == "" {
+		return nil
+	}
+	clusters := e.chosenClusters()
+	if len(clusters) == 0 {
+		return fmt.Errorf("the config has no cluster %q", e.Cluster)
+	}
+
+	for _, s := range r.schedules(e.Config, clusters[0]) {
 		if s.Group != "" {
 			return fmt.Errorf("the schedule %s is for the whole group @%s. Leave --name out, or give @%s a schedule of its own in %s",
 				s.Name, s.Group, e.Cluster, firstconfig.ConfigFile)
@@ -222,10 +246,10 @@ func (e *editor) refuseGroupSchedule(cl config.Cluster) error {
 	return nil
 }
 
-// deletePatchSchedules deletes the schedules that patch the given clusters.
-func (e *editor) deletePatchSchedules(clusters []config.Cluster) {
+// deleteSchedules deletes a routine's schedules of the given clusters.
+func (e *editor) deleteSchedules(r routine, clusters []config.Cluster) {
 	for _, cl := range clusters {
-		for _, s := range patchSchedules(e.Config, cl) {
+		for _, s := range r.schedules(e.Config, cl) {
 			if path := e.pathByName("schedules", s.Name); path != nil { // The members of a group share a schedule, which may be gone already.
 				e.doc.Delete(path)
 			}
@@ -238,13 +262,13 @@ func (e *editor) deletePatchSchedules(clusters []config.Cluster) {
 func (e *editor) setPatchTime(clusters []config.Cluster) error {
 	var existing []configured.Schedule
 	for _, cl := range clusters {
-		existing = append(existing, patchSchedules(e.Config, cl)...)
+		existing = append(existing, patching.schedules(e.Config, cl)...)
 	}
 
 	var cron string
 	if e.Patch != nil {
 		cron = *e.Patch
-		if err := e.movePatchSchedules(existing, cron); err != nil {
+		if err := e.moveSchedules(patching, existing, cron); err != nil {
 			return err
 		}
 	} else if len(existing) > 0 {
@@ -257,16 +281,16 @@ func (e *editor) setPatchTime(clusters []config.Cluster) error {
 	beginsPatching := len(existing) == 0
 	for _, cl := range clusters {
 		needsSchedule := beginsPatching || slices.Contains(e.addedClusters, cl.Name)
-		if needsSchedule && len(patchSchedules(e.Config, cl)) == 0 {
-			e.addPatchSchedule(cl, cron)
+		if needsSchedule && len(patching.schedules(e.Config, cl)) == 0 {
+			e.addRoutine(patching, cl, cron)
 		}
 	}
 	return nil
 }
 
-// movePatchSchedules gives patch schedules a new cron line. It refuses schedules that have different times. The nightly schedule on staging
-// moves with them, if it still has the time that setup chose.
-func (e *editor) movePatchSchedules(schedules []configured.Schedule, cron string) error {
+// moveSchedules gives schedules of a routine a new cron line. It refuses schedules that have different times. The nightly schedule on
+// staging moves with them, if it still has the time that setup chose.
+func (e *editor) moveSchedules(r routine, schedules []configured.Schedule, cron string) error {
 	var names []string
 	for _, s := range schedules {
 		names = prose.Unique(append(names, s.Name))
@@ -276,8 +300,8 @@ func (e *editor) movePatchSchedules(schedules []configured.Schedule, cron string
 		return !strings.EqualFold(s.Cron, schedules[0].Cron)
 	})
 	if haveDifferentTimes {
-		return fmt.Errorf("the schedules %s patch at different times. Choose a cluster with --name, or change their cron lines in %s",
-			prose.List(names), firstconfig.ConfigFile)
+		return fmt.Errorf("the schedules %s %s at different times. Choose a cluster with --name, or change their cron lines in %s",
+			prose.List(names), r.verb, firstconfig.ConfigFile)
 	}
 
 	for _, s := range schedules {
@@ -292,7 +316,7 @@ func (e *editor) movePatchSchedules(schedules []configured.Schedule, cron string
 			continue
 		}
 
-		for _, nightly := range patchSchedules(e.Config, staging) {
+		for _, nightly := range r.schedules(e.Config, staging) {
 			if nightly.Cron == eachNightBefore(s.Cron) {
 				e.setInSchedule(nightly.Name, "cron", strconv.Quote(eachNightBefore(cron)))
 			}
@@ -311,21 +335,20 @@ func (e *editor) setInSchedule(name, key, value string) {
 	e.doc.Set(path.To(key), value)
 }
 
-// addPatchSchedule adds a schedule that patches a cluster. If production needs approvals in Slack, the schedule asks for one beforehand.
-func (e *editor) addPatchSchedule(cl config.Cluster, cron string) {
+// addRoutine adds a routine's schedule for a cluster. If production needs approvals in Slack, the schedule asks for one beforehand.
+func (e *editor) addRoutine(r routine, cl config.Cluster, cron string) {
 	moreKeys := reportDaily
 	needsApproval := e.Config.HasSlack() && len(e.Config.ApprovalOf(cl.Name).Effects) > 0
 	if needsApproval && !isStaging(e.Config, cl) {
 		moreKeys = ", ask: " + askTime
 	}
-	e.appendSchedule("patching", cl.Name, cron, patchCommand(cl), moreKeys)
+	e.appendSchedule(r.name, cl.Name, cron, r.command(cl), moreKeys)
 }
 
 // testOnStaging arranges that staging hosts try updates before production gets them. It adds --tested-on with the first staging cluster to
-// a patch schedule of production, if that cluster or the schedule is new. The schedule of a group of clusters stays as it is.
-// If it changed a schedule, or if any staging cluster is new, each staging cluster without a patch schedule gets a nightly one.
-func (e *editor) testOnStaging() {
-	stagingClusters := e.stagingClusters()
+// the routine's schedule of production, if that cluster or the schedule is new. The schedule of a group of clusters stays as it is.
+// If it changed a schedule, or if any staging cluster is new, each staging cluster without such a schedule gets a nightly one.
+func (e *editor) testOnStaging(r routine, stagingClusters []config.Cluster) {
 	if len(stagingClusters) == 0 {
 		return
 	}
@@ -336,12 +359,12 @@ func (e *editor) testOnStaging() {
 
 	productionCron := ""
 	for _, cl := range e.productionClusters() {
-		for _, s := range patchSchedules(e.Config, cl) {
+		for _, s := range r.schedules(e.Config, cl) {
 			isNewSchedule := e.Old == nil || e.Old.ScheduleIndex(s.Name) < 0
 			isNewPair := isNewSchedule || isAdded(firstStaging)
 			getsTest := isNewPair && s.Group == "" && !s.Request.Has(model.FlagTestedOn)
 			if getsTest {
-				command := s.Command + " --tested-on " + firstStaging.Name + " --tested-for 2d --with-untestable"
+				command := s.Command + " --tested-on " + firstStaging.Name + " " + r.testFlags
 				e.setInSchedule(s.Name, "command", yamledit.Scalar(command))
 			}
 			if getsTest || hasNewStaging {
@@ -349,14 +372,14 @@ func (e *editor) testOnStaging() {
 			}
 		}
 	}
-	// Production has no patch schedule, or nothing is new, so staging needs no further schedule.
+	// Production has no such schedule, or nothing is new, so staging needs no further schedule.
 	if productionCron == "" {
 		return
 	}
 
 	for _, cl := range stagingClusters {
-		if len(patchSchedules(e.Config, cl)) == 0 {
-			e.appendSchedule("staging", cl.Name, eachNightBefore(productionCron), "os patch", reportDaily)
+		if len(r.schedules(e.Config, cl)) == 0 {
+			e.appendSchedule(r.stagingName, cl.Name, eachNightBefore(productionCron), r.command(cl), reportDaily)
 		}
 	}
 }
@@ -383,7 +406,7 @@ func (e *editor) setAll() error {
 	var schedules []configured.Schedule
 	for _, cl := range e.chosenClusters() {
 		if cl.IsHosts() {
-			schedules = append(schedules, patchSchedules(e.Config, cl)...)
+			schedules = append(schedules, patching.schedules(e.Config, cl)...)
 		}
 	}
 

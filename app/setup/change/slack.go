@@ -116,8 +116,8 @@ func (e *editor) setApproval(slack Slack) {
 	}
 }
 
-// requireApprovals adapts a config that gets Slack for the first time. The patch schedules of production then ask for an approval, except
-// for those of a group. On staging, only commands that destroy data need one. The mail target also reports an outage of Slack.
+// requireApprovals adapts a config that gets Slack for the first time. The schedules that update production then ask for an approval,
+// except for those of a group. On staging, only commands that destroy data need one. The mail target also reports an outage of Slack.
 func (e *editor) requireApprovals() {
 	e.Notes = append(e.Notes, "From now on, patches, restarts and restores need an approval in Slack, except for patches on staging.")
 	for _, cl := range e.Config.Clusters {
@@ -128,7 +128,7 @@ func (e *editor) requireApprovals() {
 			continue
 		}
 
-		for _, s := range patchSchedules(e.Config, cl) {
+		for _, s := range slices.Concat(patching.schedules(e.Config, cl), stackUpdates.schedules(e.Config, cl)) {
 			// Ask is how long before its time the schedule requests an approval. With 0, it requests none.
 			if s.Ask == 0 && s.Group == "" {
 				e.setInSchedule(s.Name, "ask", askTime)

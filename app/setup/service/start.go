@@ -137,6 +137,9 @@ func refreshClusters(ctx context.Context, bot Bot, cfg *config.Config) {
 		}
 		bot.Refresh(ctx, "status @"+cl.Name)
 		bot.Refresh(ctx, updates+cl.Name)
+		if change.ChecksImages(cfg, cl) {
+			bot.Refresh(ctx, "stacks status @"+cl.Name)
+		}
 	}
 }
 
