@@ -58,9 +58,9 @@ clusters:
 
     # Updates of the operating system, which `os patch` installs. See docs/reference/updates.md.
     os:
-      # What follows if `os patch` breaks a plain host. With stop, alsbot offers the undo and waits
-      # for a person. With undo, it takes the update back by itself, and the approval of the patch
-      # covers that. ALS ignores this key. Default: stop. See docs/reference/undo.md.
+      # What follows if `os patch` or `stacks update` breaks a plain host. With stop, alsbot offers the
+      # undo and waits for a person. With undo, it takes the update back by itself, and the approval
+      # of the update covers that. ALS ignores this key. Default: stop. See docs/reference/undo.md.
       on_failure: stop
       # Packages that `os patch` doesn't update: names, or patterns with * and ?. Default: none.
       exclude: []           # e.g. ["postgresql*"]
@@ -76,8 +76,9 @@ clusters:
       # Whether alsbot reboots the host that it runs on. That host has the last turn, and reboots when
       # no other run is at work. alsbot checks it after its own start. Default: false.
       reboot_self: false
-      # How long plain hosts keep the packages that `os patch` has replaced, for `os undo`. They
-      # stay longer while their update is suspect. 0 keeps none. Default: 7d.
+      # How long plain hosts keep the packages and images that an update has replaced, for `os undo`
+      # and `stacks undo`. Packages stay longer while their update is suspect, and images while their
+      # host is out of service. 0 keeps none. Default: 7d.
       undo_within: 7d
       # How long a security fix, or an urgent ALS patch, may wait before it is reported as late.
       # Default: 14d.
@@ -87,7 +88,8 @@ clusters:
       changelogs: true
 
     # Updates of the images of Compose stacks, which `stacks update` installs. os.on_failure and
-    # os.undo_within apply to them too. ALS ignores this section. See docs/reference/stacks.md.
+    # os.undo_within apply to them too. ALS ignores this section.
+    # See docs/reference/stack-updates.md.
     stacks:
       # Stacks, services and images that alsbot neither checks nor updates: names, or patterns with
       # * and ?. Default: none.
@@ -310,6 +312,9 @@ schedules:
   - {name: rehearsal, cluster: production, cron: "0 5 * * Sun", command: backups rehearse latest, report: daily}
   # This schedule looks for new updates.
   - {name: updates, cluster: production, cron: "30 6 * * *", command: os status, report: daily}
+  # On hosts with Compose stacks, these schedules look for new images, and install them on Tuesday.
+  # - {name: images, cluster: production, cron: "40 6 * * *", command: stacks status, report: daily}
+  # - {name: stacks, cluster: production, cron: "0 3 * * Tue", command: stacks update, ask: 24h}
   # This schedule posts the daily report. Without `cluster`, the report covers all clusters.
   - {name: report, cron: "0 7 * * *", timezone: Europe/Berlin, command: daily, channel: C0OPS}
 

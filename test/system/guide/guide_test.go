@@ -25,8 +25,11 @@ func TestMain(m *testing.M) {
 	hostbot.Main(m)
 }
 
-// alsChapter is the one chapter that isn't about the team of the README.
-const alsChapter = "docs/cluster.md"
+// These chapters need other servers than those of the README, so each has a test of its own.
+const (
+	alsChapter    = "docs/cluster.md"
+	stacksChapter = "docs/stack-updates.md"
+)
 
 var chapterInReadme = regexp.MustCompile(`(?m)^\| \[\d+\. .*\]\((docs/.*\.md)\)`)
 
@@ -40,7 +43,7 @@ func TestTheGuide(t *testing.T) {
 		t.Fatalf("the README lists %d chapters", len(chapters))
 	}
 	for _, chapter := range chapters {
-		if page := chapter[1]; page != alsChapter {
+		if page := chapter[1]; page != alsChapter && page != stacksChapter {
 			r.follow(page)
 			m.must(m.addToConfig("")) // No chapter relies on what another has added.
 		}

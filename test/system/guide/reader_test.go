@@ -34,6 +34,8 @@ type reader struct {
 	others map[string]func(text string) error
 	ids    map[string]string // the real ID for each ID that a page has shown
 	old    map[string]string // the text of each message before the last action, by its timestamp
+	// aliases has what a page shows in the place of a name that only the test has, such as the address of its registry.
+	aliases map[string]string
 }
 
 // errDiffers is a wrong example. The reader can go on after it.
@@ -79,6 +81,10 @@ func (r *reader) asTyped(command string) string {
 
 // shows is example.Shows, and learns the IDs.
 func (r *reader) shows(shown, output string) bool {
+	for actual, alias := range r.aliases {
+		output = strings.ReplaceAll(output, actual, alias)
+	}
+
 	ids, isShown := example.Match(shown, output)
 	maps.Copy(r.ids, ids)
 	return isShown
