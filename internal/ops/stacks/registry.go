@@ -1,7 +1,6 @@
 package stacks
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +27,13 @@ const (
 	// tagsPerProbe lets the probes of a host with many tags wait for the registries at the same time.
 	tagsPerProbe = 4
 	askLimit     = 3 * time.Minute
+)
+
+// These are statuses of HTTP. A pure package can't import net/http.
+const (
+	statusUnauthorized    = 401
+	statusNotFound        = 404
+	statusTooManyRequests = 429
 )
 
 // question is one probe that asks for some tags.
@@ -129,13 +135,13 @@ func registryFailure(tag string, res model.Result) reason {
 		text := f[2]
 
 		switch {
-		case status == http.StatusUnauthorized:
+		case status == statusUnauthorized:
 			login := model.Typed("sudo docker login " + shell.Names(registry))
 			return reason{registry + " refuses access to " + repositoryOf(tag),
 				model.Advise("Run %s on %s. If the image isn't from there, add it to stacks.exclude.", login, res.Node)}
-		case status == http.StatusTooManyRequests || strings.Contains(text, "toomanyrequests"):
+		case status == statusTooManyRequests || strings.Contains(text, "toomanyrequests"):
 			return reason{registry + " has reached its limit of requests", model.Advise("Try again in some hours, or log in to it.")}
-		case status == http.StatusNotFound || strings.Contains(text, "manifest unknown"):
+		case status == statusNotFound || strings.Contains(text, "manifest unknown"):
 			return reason{registry + " no longer has that image of " + tag,
 				model.Advise("Give the service another tag, or add it to stacks.exclude.")}
 		case text == "":
