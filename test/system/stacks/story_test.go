@@ -250,7 +250,8 @@ func (s *story) losesOnlyItsOldImages() {
 		return !strings.Contains(fmt.Sprint(s.web1.Images(), s.web2.Images()), ":alsbot-")
 	})
 
-	has(s.web1, "blog 3.1,notes 1.0,notes 3.0,unknown,unknown")
+	// The image notes:mine stays. Docker forgets its repository with the last tag from there, so only its version shows.
+	has(s.web1, "1.0,blog 3.1,notes 3.0,unknown,unknown")
 	has(s.web2, "blog 3.1,postgres 15.2,shop 2.0,wiki 2.0")
 	s.hasCreated(s.web1)
 }
