@@ -279,6 +279,9 @@ func concludeImageUndo(tx store.Tx, undo *Run) error {
 	switch {
 	case works:
 		text = cause + ", and was undone. " + where + " works again, and the new image is held back everywhere."
+		for _, warning := range undo.Verdict.Warnings {
+			text += " " + prose.Sentence(warning)
+		}
 		update.Repair.Host = ""
 		update.Next = update.adviceAfterImageUndo()
 	case undo.Repair.Host != "":

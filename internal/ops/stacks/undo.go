@@ -216,6 +216,9 @@ func withoutStopped(undo model.StackChange, s *stack) model.StackChange {
 func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results) model.Verdict {
 	o := judgeChanges(r, c, p, rs)
 	o.conclude("Went back:")
+	for _, s := range o.seen.Stacks {
+		o.warnOfNextUp(s)
+	}
 
 	var repairs []model.Advice
 	for i, s := range o.seen.Stacks {
@@ -234,6 +237,31 @@ func judgeUndo(r model.Request, c model.Cluster, p model.Plan, rs model.Results)
 		o.lead(repairs[0])
 	}
 	return o.verdict.WithSummary()
+}
+
+// warnOfNextUp says where a plain `docker compose up` would change an image after the undo of a stack.
+func (o *outcome) warnOfNextUp(s model.StackResult) {
+	change, _ := o.plan.Images.ChangeOf(s.Host, s.Stack)
+	compared, _ := comparisonOf(s.Host, s.Stack, o.byNode[s.Host])
+
+	for _, image := range change.Images {
+		pulls := func(name string) bool { return slices.Contains(compared.having["pull_policy"], name) }
+		if slices.ContainsFunc(image.Services, pulls) {
+			o.verdict.AddRemark("Stack "+s.Stack+" on "+s.Host+" has a pull_policy, so a plain `docker compose up` pulls the undone image again",
+				model.Advise("Until there is a newer image, add %s to that command.", model.Code("--pull never")))
+		}
+
+		var others []string
+		for _, svc := range readingOf(o.seen.Hosts, s.Host).Services {
+			if svc.Stack != s.Stack && svc.Tag == image.Tag && svc.Runs(image.From) && !svc.Runs(image.To) {
+				others = append(others, svc.Stack)
+			}
+		}
+		if len(others) > 0 {
+			o.verdict.AddRemark("The next `docker compose up` of "+prose.UpToThree(prose.Unique(others))+" on "+s.Host+
+				" goes back to the old image too, because "+s.Stack+" shares "+image.Tag, model.Advice{})
+		}
+	}
 }
 
 // repairOf returns the next step for a stack whose host doesn't work with the old images either.
