@@ -8,4 +8,4 @@ set -- '' '' '' '' '' ''
 
 list_stacks
 docker_is_on || { say listed yes && exit; }
-as root timeout 60 perl -e $(cat stacks/perl/docker.pl) -e $(cat stacks/perl/look.pl)
+as root timeout 60 perl -e $(cat stacks/perl/json.pl) -e $(cat stacks/perl/docker.pl) -e $(cat stacks/perl/look.pl)

@@ -37,11 +37,16 @@ type comparison struct {
 	result model.Result
 	// differing names the services whose containers aren't what the files describe.
 	differing []string
+	// options contains what `up` needs to apply the differences, because it misses some kinds of them by itself.
+	options []string
 	// having lists the services by some keys of their config, such as build.
 	having map[string][]string
 	// fingerprint changes with the files and the containers. It is 0 if the comparison didn't reach its end.
 	fingerprint int64
 }
+
+// optionFor contains the option of `up` for each kind of difference that needs one.
+var optionFor = map[string]string{"removed": "--remove-orphans", "unnoticed": "--force-recreate"}
 
 // comparisonOf returns the comparison of a stack. found is false if its probe hasn't run.
 func comparisonOf(host, stack string, rs model.Results) (compared comparison, found bool) {
@@ -52,6 +57,9 @@ func comparisonOf(host, stack string, rs model.Results) (compared comparison, fo
 	for _, f := range factsOf(res, "differs") {
 		if source.IsContainerName(f[0]) {
 			compared.differing = prose.Unique(append(compared.differing, f[0]))
+		}
+		if option, isNeeded := optionFor[f[1]]; isNeeded {
+			compared.options = prose.Unique(append(compared.options, option))
 		}
 	}
 	for _, f := range factsOf(res, "has") {
@@ -76,6 +84,7 @@ func (compared comparison) objection(compose, services, unset []string) reason {
 		}
 	}
 
+	apply := byHand(append([]string{"up", "-d"}, compared.options...)...)
 	isRefused := firstWord(compared.result, "refused") != ""
 	sharesVolumes := slices.ContainsFunc(differing, func(name string) bool { return slices.Contains(compared.having["volumes_from"], name) })
 	why, hasFailed := failure.Why(compared.result, failure.ExpectationOf(model.Step{}))
@@ -83,7 +92,7 @@ func (compared comparison) objection(compose, services, unset []string) reason {
 	switch {
 	case len(unset) > 0 && (isRefused || len(differing) > 0):
 		return reason{"its files don't describe what runs, and have no value for " + prose.UpToThree(unset),
-			model.Advise("Put what the stack was started with into its .env file. Then apply any edit with %s on %s.", byHand("up", "-d"), host)}
+			model.Advise("Put what the stack was started with into its .env file. Then apply any edit with %s on %s.", apply, host)}
 	case isRefused:
 		return reason{"Compose refuses its files", model.Advise("To see why, run %s on %s.", byHand("config", "-q"), host)}
 	case hasFailed:
@@ -95,7 +104,7 @@ func (compared comparison) objection(compose, services, unset []string) reason {
 			model.Advise("Name the volumes in each service, or add the stack to stacks.exclude.")}
 	case len(differing) > 0:
 		return reason{"its files no longer describe how " + prose.UpToThree(differing) + " was started",
-			model.Advise("Take the edit back, or apply it with %s on %s.", byHand("up", "-d"), host)}
+			model.Advise("Take the edit back, or apply it with %s on %s.", apply, host)}
 	}
 	return reason{}
 }
@@ -119,6 +128,10 @@ func (s *stack) unusable() reason {
 			continue
 		}
 
+		if ctr.status == "paused" { // Compose would fail to start it.
+			return reason{ctr.service + " is paused", model.Advise("Run %s in its folder.", model.Code("docker compose unpause"))}
+		}
+
 		tag := tagOf(ctr.image)
 		if other, isKnown := imageOf[tag]; isKnown && other != ctr.imageID {
 			return reason{"its containers run different images of " + tag,
@@ -133,8 +146,9 @@ func (s *stack) unusable() reason {
 // changeOf returns the change that gives the stack's services their targets. project is the stack as it was started.
 //
 // Compose is given all services that are in use, as a plain `up` would take them. It recreates only those with another image, and those
-// that depend on them. With fewer, a service that shares the network of another would lose it.
-func (s *stack) changeOf(project source.Project, compared comparison) model.StackChange {
+// that depend on them. With fewer, a service that shares the network of another would lose it. The switch adds the number of
+// containers that each service has by then.
+func (s *stack) changeOf(project source.Project) model.StackChange {
 	change := model.StackChange{Host: s.host.name, Stack: s.Name, Paths: s.paths(), Compose: project.Command(s.Name, s.host.isStandalone),
 		Up: project.Up("-d", "--no-deps", "--no-build", "--pull", "never")}
 
@@ -151,12 +165,6 @@ func (s *stack) changeOf(project source.Project, compared comparison) model.Stac
 		change.Services = append(change.Services, svc.Service)
 		if svc.isRunning {
 			change.Running = append(change.Running, svc.Service)
-		}
-
-		// Up already names each larger number. The hash of a service leaves its number out, so an edit of it would go unnoticed.
-		hasNumber := slices.Contains(compared.having["replicas"], svc.Service) || slices.Contains(compared.having["scale"], svc.Service)
-		if hasNumber && project.Start.Running[svc.Service] == 1 {
-			change.Up = append(change.Up, "--scale", svc.Service+"=1")
 		}
 
 		if svc.target != "" {

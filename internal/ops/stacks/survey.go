@@ -217,7 +217,7 @@ func (sv *survey) prove(s *stack) {
 	}
 
 	s.markBuilt(compared.having["build"])
-	change := s.changeOf(project, compared)
+	change := s.changeOf(project)
 	if why := compared.objection(change.Compose, change.Services, unset); why.why != "" {
 		s.block(machine.BlockedByCompose, why)
 	}

@@ -169,10 +169,13 @@ func (p pull) failure(change model.StackChange) reason {
 		}
 
 		failures := factsOf(p.result, "failed")
+		makeRoom := model.Advise("Make room on %s. %s shows what Docker uses.", change.Host, model.Code("docker system df"))
+		if len(failures) > 0 && strings.Contains(failures[0][2], "no space left on device") {
+			return reason{"Docker's disk has no room for the new image", makeRoom}
+		}
 		if disk := firstWord(p.result, "space"); disk != "" && len(failures) == 0 {
 			const maxPathBytes = 100
-			return reason{"the pull would have filled the disk of " + printed.Printable(disk, maxPathBytes),
-				model.Advise("Make room on %s. %s shows what Docker uses.", change.Host, model.Code("docker system df"))}
+			return reason{"the pull would have filled the disk of " + printed.Printable(disk, maxPathBytes), makeRoom}
 		}
 
 		tag := wanted.Tag

@@ -8,7 +8,7 @@ for my $tag (arguments("tag")) {
     alarm 30;
     my $answer = ask_registry($tag, "GET", "/distribution/$tag/json");
     alarm 0;
-    fact "latest", $tag, string_in($answer, "digest") if $answer;
+    fact "latest", $tag, from_json($answer)->{Descriptor}{digest} if $answer;
     1;
   };
   fact "failed", $tag, 0, "" if $is_silent{$registry};

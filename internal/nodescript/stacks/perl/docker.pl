@@ -7,11 +7,13 @@ my %given;
 # Compose may quote a line of an env file in its errors.
 open STDERR, ">", "/dev/null";
 
+# Any call would start a Docker that is off, and its containers with it.
+system(qw(systemctl -q is-active docker.service snap.docker.dockerd.service)) and fail("Docker isn't running");
+
 sub arguments { @{$given{$_[0]} // []} }
 sub escaped { $_[0] =~ s{([^\w/.:@-])}{sprintf "%%%02X", ord $1}ger }
-sub unescaped { $_[0] =~ tr/+/ /r =~ s/%(\w\w)/chr hex $1/ger }
-sub from_json { $_[0] =~ s/\\u00(\w\w)|\\(.)/defined $1 ? chr hex $1 : $2 eq "n" ? " " : $2/ger }
 sub fact { my $key = shift; print "$key=", join(" ", map escaped($_), @_), "\n" }
+sub fail { print "why=$_[0]\n"; exit 1 }
 
 # output_of returns what a command printed, and leaves its status in $?. output_with gives the command some input first.
 sub output_of {
@@ -41,41 +43,49 @@ sub request {
   ($status // 0, $body // "");
 }
 
-# inspect returns the fields that a template prints for each of some containers or images. It leaves out those that don't exist.
+# inspect returns what Docker knows of some containers, images or networks. It leaves out those that don't exist.
 sub inspect {
-  my ($type, $format, @names) = @_;
-  return unless @names;
-  map [map unescaped($_), split / /, $_, -1], grep /\S/, split /\n/, output_of("docker", $type, "inspect", "--format", $format, @names);
+  my ($type, @names) = @_;
+  map {
+    my ($status, $body) = request("GET", "/${type}s/$_" . ($type eq "network" ? "" : "/json"));
+    $status or fail("Docker doesn't answer");
+    $status == 200 ? from_json($body) : ();
+  } @names;
 }
-sub label { "{{with .Config.Labels}}{{urlquery (index . \"$_[0]\")}}{{end}}" }
 
-# containers_of returns the IDs of the containers that `docker compose up` has created, with some further labels.
+# label returns one of the labels that Compose has given to a container or an image.
+sub label { my ($inspected, $name) = @_; ($inspected->{Config}{Labels} // {})->{"com.docker.compose.$name"} }
+
+# containers_of returns the containers that `docker compose up` has created, and that have some further labels.
 sub containers_of {
   my @filters = map { ("--filter", "label=com.docker.compose.$_") } "oneoff=False", @_;
   my @ids = sort split " ", output_of("docker", "ps", "-aq", "--no-trunc", @filters);
-  $? and exit 1;
-  @ids;
+  $? and fail("Docker doesn't list its containers");
+  inspect("container", @ids);
 }
 
 # id_of returns the ID of the first image that exists among some names.
-sub id_of { for (@_) { my ($image) = inspect("image", "{{.Id}}", $_); return $image->[0] if $image } undef }
+sub id_of { my ($image) = inspect("image", @_); $image->{Id} }
 sub repository_of { $_[0] =~ s/:[^:\/]*\z//r }
 # With the containerd store, the ID of an image is its digest, and stays when the image loses its name.
 sub image_with { my ($tag, $digest) = @_; id_of(repository_of($tag) . "\@$digest", $digest) }
+# kept_name returns the tag with which the run keeps an image, so that `docker image prune` leaves it alone. expire.sh removes it.
+sub kept_name { my ($tag, $digest) = @_; repository_of($tag) . ":alsbot-" . (arguments("run"))[0] . "-" . substr $digest, 7, 12 }
 
-# images returns the facts of some images. The field content is equal for those that differ only in other architectures.
-sub images {
-  my $format = '{{.Id}} {{urlquery .Created}} {{urlquery (json .RootFS) (json .Config)}} {{range .RepoDigests}}{{urlquery .}},{{end}}';
-  my %number_of;
-  map {
-    my ($id, $created, $content, $digests) = @$_;
-    my $string = qr/"((?:[^"\\]|\\.)*)"/;
-    my ($volumes) = $content =~ /"Volumes":\{(.*?\})\}/;
-    +{id => $id, created => $created, digests => $digests, content => $number_of{$content} //= 1 + keys %number_of,
-      stack => $content =~ /"com\.docker\.compose\.project":$string/ ? $1 : "",
-      version => $content =~ /"org\.opencontainers\.image\.version":$string/ ? from_json($1) : "",
-      volumes => join(",", ($volumes // "") =~ /$string/g),
-      variables => join(",", $content =~ /"((?:PGDATA|[A-Z_]+_VERSION|[A-Z_]+_MAJOR)=[\w.:+~\/-]{1,60})"/g)};
-  } inspect("image", $format, @_);
+# content_of returns a number that is equal for images which differ only in other architectures.
+my (%contents, $last_content);
+sub content_of {
+  my $content = to_json([@{$_[0]}{qw(RootFS Config)}]);
+  $contents{$content} //= ++$last_content;
 }
-sub print_image { fact "image", @{$_[0]}{qw(id created content stack version volumes variables digests)} }
+
+# print_image prints only those variables of an image that name a version or the directory of a database.
+sub print_image {
+  my ($image) = @_;
+  my $config = $image->{Config};
+  my @variables = grep m{^(PGDATA|[A-Z_]+_VERSION|[A-Z_]+_MAJOR)=[\w.:+~/-]{1,60}\z}, @{$config->{Env} // []};
+
+  fact "image", @$image{qw(Id Created)}, content_of($image), label($image, "project"),
+    ($config->{Labels} // {})->{"org.opencontainers.image.version"}, join(",", sort keys %{$config->{Volumes} // {}}),
+    join(",", @variables), join(",", @{$image->{RepoDigests} // []});
+}

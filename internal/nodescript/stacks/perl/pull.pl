@@ -1,33 +1,38 @@
 # Makes sure that the host has both images of each argument image="TAG OLD NEW", and prints "pulled=DIGEST ID" and their facts.
-# It moves no tag of a stack. Each image gets a tag with the name of the run, so that `docker image prune` leaves it alone.
-my ($run) = arguments("run");
-my @fetched;
+# It moves no tag of a stack. Each image gets a tag with the name of the run.
+my (@ids, @fetched);
 
 # give_up frees the space that this program has taken.
 sub give_up { output_of("docker", "rmi", @fetched) if @fetched; exit 1 }
 
-my @ids;
+# platform_of returns the parameter of a pull that keeps the architecture of an image. Docker's own architecture needs none.
+sub platform_of {
+  my ($image) = inspect("image", $_[0] // return "") or return "";
+  return "" if $image->{Architecture} eq from_json((request("GET", "/version"))[1])->{Arch};
+  "&platform=" . join "/", grep $_, @$image{qw(Os Architecture Variant)};
+}
+
+# fetch pulls one digest. The signal says that a disk is nearly full. Docker ends a pull when its connection is closed.
+sub fetch {
+  my ($tag, $digest, $platform) = @_;
+  eval {
+    local $SIG{USR1} = sub { die };
+    defined ask_registry($tag, "POST", "/images/create?fromImage=" . repository_of($tag) . "&tag=$digest$platform");
+  } or give_up();
+
+  push @fetched, kept_name($tag, $digest);
+  image_with($tag, $digest) // give_up();
+}
+
 for (arguments("image")) {
-  my ($tag, @digests) = split;
-  my $repository = repository_of($tag);
-
-  for my $digest (@digests[0, 1]) {
-    my $kept = "$repository:alsbot-$run-" . substr $digest, 7, 12;
-    my $id = image_with($tag, $digest);
-    unless ($id) {
-      # The signal says that a disk is nearly full. Docker ends a pull when its connection is closed.
-      eval {
-        local $SIG{USR1} = sub { die };
-        defined ask_registry($tag, "POST", "/images/create?fromImage=$repository&tag=$digest");
-      } or give_up();
-      $id = image_with($tag, $digest) // give_up();
-      push @fetched, $kept;
-    }
-
-    output_of("docker", "tag", $id, $kept);
+  my ($tag, $old, $new) = split;
+  for my $digest ($old, $new) {
+    my $id = image_with($tag, $digest) // fetch($tag, $digest, platform_of(image_with($tag, $old)));
+    output_of("docker", "tag", $id, kept_name($tag, $digest));
     $? and give_up();
+
     fact "pulled", $digest, $id;
     push @ids, $id;
   }
 }
-print_image($_) for images(@ids);
+print_image($_) for inspect("image", @ids);
