@@ -19,7 +19,7 @@ docker_root=$(docker_is_on && ask_docker info --format '{{.DockerRootDir}}' 2>/d
 
 while kill -0 $puller 2>/dev/null; do
 	for disk in "${docker_root:-/var/lib/docker}" /var/lib/containerd; do
-		[ -d "$disk" ] && [ "$(room "$disk")" = 0 ] || continue
+		if [ ! -d "$disk" ] || [ "$(room "$disk")" != 0 ]; then continue; fi
 		! kill -s USR1 $puller 2>/dev/null || full=$disk
 	done
 	sleep 0.1

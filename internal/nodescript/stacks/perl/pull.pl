@@ -12,13 +12,22 @@ sub platform_of {
   "&platform=" . join "/", grep $_, @$image{qw(Os Architecture Variant)};
 }
 
+# leases returns the temporary leases of containerd. With its store, a pull that is ended keeps its lease and its data for a day.
+sub leases { output_of(qw(ctr -n moby leases ls)) =~ m{^(\S+) .*containerd\.io/gc\.expire}mg }
+
 # fetch pulls one digest. The signal says that a disk is nearly full. Docker ends a pull when its connection is closed.
 sub fetch {
   my ($tag, $digest, $platform) = @_;
-  eval {
+  my %is_earlier = map { $_ => 1 } leases();
+  my $is_pulled = eval {
     local $SIG{USR1} = sub { die };
     defined ask_registry($tag, "POST", "/images/create?fromImage=" . repository_of($tag) . "&tag=$digest$platform");
-  } or give_up();
+  };
+
+  unless ($is_pulled) {
+    output_of(qw(ctr -n moby leases rm --sync), $_) for grep !$is_earlier{$_}, leases();
+    give_up();
+  }
 
   push @fetched, kept_name($tag, $digest);
   image_with($tag, $digest) // give_up();
