@@ -24,6 +24,9 @@ const (
 	currentCompose = "5.5"
 )
 
+// firstCompose is the program docker-compose of Debian 12.
+const firstCompose = "1"
+
 // options describe a site. The zero value is one host with debianCompose, and a registry that needs no login.
 type options struct {
 	hosts   int
@@ -69,6 +72,9 @@ func newSite(t *testing.T, o options) site {
 	t.Parallel()
 	botOptions := o.forBot()
 	botOptions.Program = hostbot.Program(t)
+	if o.compose == firstCompose {
+		botOptions.Packages = "docker-compose"
+	}
 	s := site{Bot: hostbot.Start(t, botOptions), t: t}
 
 	s.web1 = s.Nodes[0]
@@ -80,7 +86,9 @@ func newSite(t *testing.T, o options) site {
 	}
 
 	for _, n := range s.Nodes {
-		n.AddComposeProgram(cmp.Or(o.compose, debianCompose))
+		if o.compose != firstCompose {
+			n.AddComposeProgram(cmp.Or(o.compose, debianCompose))
+		}
 		if o.containerd {
 			n.UseContainerdStore()
 		}
