@@ -86,7 +86,8 @@ func (compared comparison) objection(compose, services, unset []string) reason {
 
 	apply := byHand(append([]string{"up", "-d"}, compared.options...)...)
 	isRefused := firstWord(compared.result, "refused") != ""
-	sharesVolumes := slices.ContainsFunc(differing, func(name string) bool { return slices.Contains(compared.having["volumes_from"], name) })
+	hasVolumesFrom := func(name string) bool { return slices.Contains(compared.having["volumes_from"], name) }
+	sharesVolumes := slices.ContainsFunc(differing, hasVolumesFrom)
 	why, hasFailed := failure.Why(compared.result, failure.ExpectationOf(model.Step{}))
 
 	switch {

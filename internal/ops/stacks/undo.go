@@ -247,7 +247,8 @@ func (o *outcome) warnOfNextUp(s model.StackResult) {
 	for _, image := range change.Images {
 		pulls := func(name string) bool { return slices.Contains(compared.having["pull_policy"], name) }
 		if slices.ContainsFunc(image.Services, pulls) {
-			o.verdict.AddRemark("Stack "+s.Stack+" on "+s.Host+" has a pull_policy, so a plain `docker compose up` pulls the undone image again",
+			o.verdict.AddRemark("Stack "+s.Stack+" on "+s.Host+
+				" has a pull_policy, so a plain `docker compose up` pulls the undone image again",
 				model.Advise("Until there is a newer image, add %s to that command.", model.Code("--pull never")))
 		}
 
@@ -273,7 +274,8 @@ func (o *outcome) repairOf(s model.StackResult) model.Advice {
 	if !o.hasLostContainer(change) {
 		for _, other := range o.plan.Images.Remaining {
 			if other.Host == s.Host && o.hasLostContainer(other) {
-				return model.OfferTo("undo "+other.Stack+" too", c.Command(undoName, o.request.Arg(0), other.Stack, "--"+model.FlagNode, s.Host))
+				undoOther := c.Command(undoName, o.request.Arg(0), other.Stack, "--"+model.FlagNode, s.Host)
+				return model.OfferTo("undo "+other.Stack+" too", undoOther)
 			}
 		}
 	}

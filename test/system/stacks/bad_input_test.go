@@ -29,7 +29,9 @@ func TestAStackThatCannotBeUpdatedGetsItsReasonAndItsFix(t *testing.T) {
 		s.web1.Run("docker stop down-app-1; docker pause paused-app-1")
 		s.release("2", "app")
 
-		state := func() []string { return append(s.web1.Images(), s.web1.Run("docker ps -a --format '{{.ID}} {{.State}}'")) }
+		state := func() []string {
+			return append(s.web1.Images(), s.web1.Run("docker ps -a --format '{{.ID}} {{.State}}'"))
+		}
 		before := state()
 		s.do("stacks update nothing @web", runs.Failed, "no stack", "The stacks are")
 		for name, words := range map[string][]string{

@@ -13,7 +13,8 @@ import (
 func TestOnlyTheStackThatBreaksIsUndone(t *testing.T) {
 	onEachDocker(t, options{cluster: gatedRoll + undoesFailures}, func(s site, _ options) {
 		s.release("1", "shared")
-		s.start(s.web1, "root", "fragile", `services: {app: {image: "REGISTRY/shared:1", pull_policy: always, environment: {FRAGILE: "1"}}}`)
+		s.start(s.web1, "root", "fragile",
+			`services: {app: {image: "REGISTRY/shared:1", pull_policy: always, environment: {FRAGILE: "1"}}}`)
 		s.startPlain("sturdy", "shared")
 
 		s.registry.Publish("shared:1", hostbed.Image{Version: "2", Script: `[ -z "${FRAGILE-}" ] || exit 1; serve`})
