@@ -66,7 +66,8 @@ func (s *attempt) waitsForOutcome(ctx context.Context, r runs.Run) bool {
 	return err == nil && earlierLocation.TS == ""
 }
 
-// isSilentCopy reports whether an automatic copy of backups gets no message, because people already know that copies are missing.
+// isSilentCopy reports whether an automatic copy of backups gets no message. People may already know that copies are missing,
+// or the message would only distract from a failed update.
 // thread is the thread that its message would go to, or "".
 func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) bool {
 	if !followup.IsCopy(r) {
@@ -82,8 +83,13 @@ func (s *attempt) isSilentCopy(ctx context.Context, r runs.Run, thread string) b
 	if followup.IsCatchUp(r) {
 		return true
 	}
-	if r.State != runs.Failed || thread != "" {
+	if thread != "" {
 		return false
+	}
+	if r.State != runs.Failed {
+		// The backups are those of an update that broke a host. Its message waits for the automatic undo, so there is no thread yet.
+		update, _, err := s.index.engine.Load(ctx, r.After)
+		return err == nil && len(update.Repair.Steps) > 0
 	}
 
 	// A failed copy that would be posted in the channel itself gets a message only if its failure is escalated.

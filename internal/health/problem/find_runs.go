@@ -3,9 +3,11 @@ package problem
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"alsbot/internal/machine"
 	"alsbot/internal/model"
+	"alsbot/internal/ops/stacks"
 	"alsbot/internal/patch/failedhost"
 	"alsbot/internal/patch/openitem"
 	"alsbot/internal/planning/oldcode"
@@ -231,6 +233,9 @@ func (f Facts) withRepairOfImages(host string, w Words) Words {
 
 	w.Next = repair
 	w.Also, w.ByHand = "", ""
+	if !strings.HasPrefix(string(repair), stacks.Undo.Name) {
+		w.ByHand = "Restore the backup from just before the update. That replaces the stack's data."
+	}
 	return w
 }
 

@@ -58,7 +58,7 @@ func TestTheReportFollowsAnImageThroughItsUpdateAndUndo(t *testing.T) {
 
 		undo := "stacks undo " + update.ID
 		m.contains("`undo`", m.Do("undo @production").Text, undo)
-		m.contains("`stacks undo`", m.Say(scene.Ann, "stacks undo @production").Text, undo)
+		m.contains("`stacks undo`", m.Do("stacks undo @production").Text, undo)
 		m.change(undo+" @production", runs.Succeeded)
 		if text := m.Do("undo @production").Text; strings.Contains(text, undo) {
 			m.t.Errorf("`undo` offers the undo again: %s", text)
@@ -124,7 +124,7 @@ func TestOnlySchedulesAskARegistry(t *testing.T) {
 		m.hears(began)
 
 		m.morningSays("needs you", "Images: unknown for shop")
-		m.Sleep(4 * time.Hour)
+		m.Sleep(3 * time.Hour)
 		m.hears(began, "are unknown")
 		m.lists("cluster:images:registry.example", "needs you")
 
