@@ -155,7 +155,9 @@ func (s ServiceImage) after(known ServiceImage, now time.Time) ServiceImage {
 
 	isSameUpdate := hasSameImage && s.State == ImageWaiting && s.Latest == known.Latest
 	if isSameUpdate && known.Blocker.IsOfImage() {
-		s.Blocker, s.Why, s.Fix = known.Blocker, known.Why, known.Fix
+		s.Blocker = known.Blocker
+		s.Why = known.Why
+		s.Fix = known.Fix
 	}
 
 	if hasSameImage {
@@ -190,7 +192,9 @@ func (s ServiceImage) withAnswerOf(known ServiceImage, hasSameImage bool) Servic
 	case known.Latest != "":
 		s = s.WithLatest(known.Latest, known.Asked)
 		if s.State == ImageWaiting && hasSameImage {
-			s.Blocker, s.Why, s.Fix = known.Blocker, known.Why, known.Fix
+			s.Blocker = known.Blocker
+			s.Why = known.Why
+			s.Fix = known.Fix
 		}
 	}
 

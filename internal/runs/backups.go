@@ -251,7 +251,9 @@ func addBackup(tx store.Tx, r *Run, b Backup, offset time.Duration) error {
 
 	// The backup in the turn of an update is the same as that of `backup --of STACK`.
 	if stacks.IsUpdate(r.Request) && b.Source != nil {
-		b.Operation, b.Contents, b.Selective = archives.TakeSources, "", true
+		b.Operation = archives.TakeSources
+		b.Contents = ""
+		b.Selective = true
 	}
 
 	// The path of a file contains its run's ID, so only an archive can replace an earlier backup.

@@ -87,7 +87,9 @@ func recordImageHolds(tx store.Tx, r *Run) error {
 			held := machine.ImageHold{Tag: image.Tag, Digest: image.To, Run: r.ID, Cluster: r.Request.Cluster, Host: s.Host,
 				Since: time.Now().UTC().Round(0), HasBroken: true}
 			if stacks.IsUndo(r.Request) {
-				held.Digest, held.Run, held.HasBroken = image.From, r.Request.Arg(0), false
+				held.Digest = image.From
+				held.Run = r.Request.Arg(0)
+				held.HasBroken = false
 			}
 
 			if err := machinestore.HoldImage(tx, held); err != nil {

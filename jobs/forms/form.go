@@ -208,7 +208,8 @@ func addFromRecentRuns(form *reply.Form, tx store.Tx, visible access.Clusters, i
 	read := func(tx store.Tx, id string) (runs.Run, bool, error) {
 		head, ok, err := runs.Head(tx, id)
 		isDescribed := asksForUpdate && isEndedUpdate(head) && len(form.Named[model.NamesUpdate]) < maxDescribedUpdates
-		areStacksDescribed := asksForImages && stacks.IsUpdate(head.Request) && len(form.Named[model.NamesImageUpdate]) < maxDescribedUpdates
+		isOfImages := asksForImages && stacks.IsUpdate(head.Request)
+		areStacksDescribed := isOfImages && len(form.Named[model.NamesImageUpdate]) < maxDescribedUpdates
 		if isOnALS || isDescribed || areStacksDescribed {
 			return runs.Get(tx, id)
 		}

@@ -179,7 +179,9 @@ func (c ImageCluster) withPresentHold(svc machine.ServiceImage) machine.ServiceI
 		svc.Why = hold.Clause(c.Name)
 		svc.Fix = model.Advise("If you know that the image is safe, type %s.", c.command(stacks.Update.Name, svc.Stack)).Text
 	case svc.Blocker == machine.BlockedByHold, svc.Blocker == machine.BlockedByTest:
-		svc.Blocker, svc.Why, svc.Fix = "", "", ""
+		svc.Blocker = ""
+		svc.Why = ""
+		svc.Fix = ""
 	}
 	return svc
 }

@@ -143,7 +143,9 @@ func (o *outcome) leaveAlone(change model.StackChange, skipped string) {
 	for _, image := range blocked {
 		o.eachService(change, image, func(svc *machine.ServiceImage) {
 			if svc.State == machine.ImageWaiting {
-				svc.Blocker, svc.Why, svc.Fix = blocker, why.why, why.fix.Text
+				svc.Blocker = blocker
+				svc.Why = why.why
+				svc.Fix = why.fix.Text
 			}
 		})
 	}

@@ -156,7 +156,9 @@ func readingOf(readings []model.HostImages, host string) machine.ImageReading {
 // block leaves a waiting image alone.
 func (svc *service) block(blocker machine.ImageBlocker, why reason) {
 	svc.target = ""
-	svc.Blocker, svc.Why, svc.fix = blocker, why.why, why.fix
+	svc.Blocker = blocker
+	svc.Why = why.why
+	svc.fix = why.fix
 }
 
 // withhold takes the target from a service if earlier runs have shown that this image doesn't work, or doesn't fit.

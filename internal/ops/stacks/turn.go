@@ -236,7 +236,8 @@ func (p pull) misfit(change model.StackChange) (model.ImageChange, machine.Image
 func movement(change model.StackChange, pulled pull, compared comparison, mustRun bool) string {
 	isRunning := map[string]bool{}
 	for _, f := range factsOf(compared.result, "runs") {
-		name, status, imageID := f[0], f[1], f[2]
+		name := f[0]
+		status, imageID := f[1], f[2]
 		isRunning[name] = isRunning[name] || isUp(status)
 
 		for _, wanted := range change.Images {

@@ -155,7 +155,9 @@ func blockedNote(svc *service, level model.Level) note {
 
 	isOfWholeStack := svc.Blocker == machine.BlockedByCompose || svc.Blocker == machine.BlockedByBackup
 	if !isOfWholeStack {
-		n.key, n.subject, n.predicate = findingWaiting, "Service "+svc.Name(), "keeps its image"
+		n.key = findingWaiting
+		n.subject = "Service "+svc.Name()
+		n.predicate = "keeps its image"
 	}
 	return n
 }
