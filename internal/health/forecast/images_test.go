@@ -19,8 +19,8 @@ type imageSituation struct {
 }
 
 func clusterWithShop(name string, update time.Time) ImageCluster {
-	shop := machine.ServiceImage{Stack: "shop", Service: "app", Tag: "ghcr.io/shop:1", State: machine.ImageWaiting, Digests: []string{"old"},
-		Latest: "new", Asked: testNow.Add(-time.Hour), WaitingSince: testNow.Add(-testDay)}
+	shop := machine.ServiceImage{Stack: "shop", Service: "app", Tag: "ghcr.io/shop:1", State: machine.ImageWaiting,
+		Digests: []string{"old"}, Latest: "new", Asked: testNow.Add(-time.Hour), WaitingSince: testNow.Add(-testDay)}
 
 	return ImageCluster{
 		Name:    name,
@@ -132,11 +132,12 @@ func TestWhatBecomesOfAnImage(t *testing.T) {
 		"a person has to remove an obstacle": {[]edit{blocked(machine.BlockedByBackup), overdue}, "waits due [stacks status shop @web]"},
 		"no command helps with a misfit":     {[]edit{blocked(machine.BlockedByMajor), overdue}, "waits due"},
 
-		"staging gets it in time":       {[]edit{tested(1)}, "waits on Thursday"},
-		"its test ends after Thursday":  {[]edit{tested(3)}, "waits on Thursday 21 Jan"},
-		"staging already runs it":       {[]edit{tested(3), runsOnStaging}, "waits on Thursday"},
-		"no command skips the test":     {[]edit{tested(1), notOnStaging, overdue}, "waits due"},
-		"another stack keeps that test": {[]edit{tested(1), runsOnStaging, forWiki, overdue}, "waits due [stacks update --tested-on edge @web]"},
+		"staging gets it in time":      {[]edit{tested(1)}, "waits on Thursday"},
+		"its test ends after Thursday": {[]edit{tested(3)}, "waits on Thursday 21 Jan"},
+		"staging already runs it":      {[]edit{tested(3), runsOnStaging}, "waits on Thursday"},
+		"no command skips the test":    {[]edit{tested(1), notOnStaging, overdue}, "waits due"},
+		"another stack keeps that test": {[]edit{tested(1), runsOnStaging, forWiki, overdue},
+			"waits due [stacks update --tested-on edge @web]"},
 
 		"it is up to date":                   {[]edit{current}, "current"},
 		"the registry refuses":               {[]edit{current, refusedFor(1)}, "unknown[shop]"},

@@ -61,7 +61,8 @@ func TestTheRepairOfImagesLeadsTheProblemsOfItsHost(t *testing.T) {
 	broken := func(host string) change {
 		return func(f *Facts) {
 			for _, kind := range []machine.Kind{machine.Drained, machine.Unfinished} {
-				f.Items.Items = append(f.Items.Items, machine.ShownItem{Node: host, Kind: kind, Run: "r1", RunState: "failed", Repair: undo})
+				item := machine.ShownItem{Node: host, Kind: kind, Run: "r1", RunState: "failed", Repair: undo}
+				f.Items.Items = append(f.Items.Items, item)
 			}
 		}
 	}
