@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"alsbot/internal/ops/stacks"
+	"alsbot/sim/sweep"
 	"alsbot/test/system/hostbed"
 )
 
@@ -83,6 +84,7 @@ func (m *wikiTeam) setUp() {
 }
 
 func TestTheChapterOnStacks(t *testing.T) {
+	sweep.Nightly(t)
 	t.Parallel()
 	m := newWikiTeam(t)
 	m.setUp()
