@@ -92,7 +92,6 @@ func (o *outcome) judge(change model.StackChange, hasPassed bool) {
 		}
 		return describeChange(image, from, to)
 	}
-	o.addRows(change, versions)
 
 	result := model.StackResult{Host: change.Host, Stack: change.Stack, HasPassed: hasPassed}
 	for _, image := range change.Images {
@@ -104,9 +103,12 @@ func (o *outcome) judge(change model.StackChange, hasPassed bool) {
 		o.fail("Stack "+change.Stack+" didn't start on "+change.Host, model.Advice{})
 		o.verdict.Account.Cause = "Compose failed: " + why.Reason
 		result.IsBlamed = true
-	} else if hasPassed {
-		o.confirm(change)
+	} else if hasPassed && o.isDisproved(change) {
+		result.HasPassed = false
+		versions = func(model.ImageChange) string { return "runs another image" }
 	}
+
+	o.addRows(change, versions)
 	o.seen.Stacks = append(o.seen.Stacks, result)
 }
 
@@ -161,8 +163,9 @@ func (o *outcome) eachService(change model.StackChange, image model.ImageChange,
 	}
 }
 
-// confirm checks that the services of a change run their new digests.
-func (o *outcome) confirm(change model.StackChange) {
+// isDisproved reports whether a service of a change doesn't run its new digest, and fails the verdict then. If the host couldn't be read,
+// it returns false, and leaves the verdict unconfirmed.
+func (o *outcome) isDisproved(change model.StackChange) (isWrong bool) {
 	v := &o.verdict
 	seeStatus := model.OfferTo("see what runs", o.cluster.Command(statusName, change.Stack))
 
@@ -171,7 +174,7 @@ func (o *outcome) confirm(change model.StackChange) {
 			v.Outcome, v.Next = model.Unconfirmed, seeStatus
 		}
 		v.Account.Wrong = append(v.Account.Wrong, "The images of "+change.Host+" couldn't be read afterwards: "+why)
-		return
+		return false
 	}
 
 	for _, image := range change.Images {
@@ -184,8 +187,10 @@ func (o *outcome) confirm(change model.StackChange) {
 
 		if confirmed < len(image.Services) {
 			o.fail("Stack "+change.Stack+" on "+change.Host+" doesn't run "+Short(image.To)+" of "+image.Tag, seeStatus)
+			isWrong = true
 		}
 	}
+	return isWrong
 }
 
 // conclude adds the roll's verdict, and finds the stacks that are to blame for each failed host. verb begins the sentence about
@@ -278,7 +283,12 @@ func (o *outcome) lead(repair model.Advice) {
 	for _, host := range roll.Failed(o.plan, o.results) {
 		compared, _ := roll.Compared(o.byNode[host], host)
 		if lost := compared.Services.Lost; len(lost) > 0 && lost[0].HasLog() {
-			v.Next = repair.And(model.OfferTo("read the log", o.cluster.Command("logs", lost[0].Name, "--"+model.FlagNode, host)))
+			readLog := model.OfferTo("read the log", o.cluster.Command("logs", lost[0].Name, "--"+model.FlagNode, host))
+			v.Next = repair.And(readLog)
+
+			// The repair keeps its usual label. The message has already named the container and its host.
+			labels := append(make([]string, len(repair.Offers)), "Log")
+			v.Next.Buttons = &model.Buttons{Labels: labels, Text: repair.Besides(repair.Offers)}
 			return
 		}
 	}
