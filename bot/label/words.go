@@ -51,7 +51,7 @@ var wordings = map[string]wording{
 	"os patch":        {words: "patch WHERE", withArgs: "install ARGS", noun: "package"},
 	"os undo":         {words: "undo on HOSTS"},
 	"os reboot":       {words: "reboot WHERE"},
-	"stacks status":   {words: "images of WHERE"},
+	"stacks status":   {words: "images of WHERE", withArgs: "images of ARGS", noun: "stack"},
 	"stacks update":   {words: "update stacks on WHERE", withArgs: "update ARGS", noun: "stack"},
 	"stacks undo":     {words: "undo images on HOSTS", withArgs: "undo ARGS on HOSTS", noun: "stack"},
 	"undrain":         {words: "undrain"},
