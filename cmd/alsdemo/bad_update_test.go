@@ -66,3 +66,24 @@ func TestALostSiteFitsOnAPhone(t *testing.T) {
 	f.become(scene.Ann, inWeb)
 	f.has(f.fitsOneScreen("Undo on web1", "site, failure"), "shop.example.com answers 500 on web1", "PHP Fatal error")
 }
+
+// The visitor follows the hints about bad images. The first is undone without anybody, and the second needs the first button.
+func TestBadImagesFitOnAPhone(t *testing.T) {
+	sweep.Nightly(t)
+	f := shoot(t)
+	f.do(chromedp.EmulateViewport(390, 700))
+	f.become(scene.Ann, inWeb)
+
+	f.control("Publish a bad image")
+	f.say("/als stacks update @web-staging")
+	f.has(f.fitsOneScreen("and was undone", "bad image, undone"), "2.4.0 → 2.4.2", "held back")
+
+	f.control("Publish a bad migration")
+	f.say("/als stacks update @web-staging")
+	f.has(f.fitsOneScreen("doesn't work either", "bad image, data"), "2.4.0 → 2.4.3", restoreButton)
+
+	f.press(restoreButton)
+	f.has(f.fitsOneScreen("Replaced ", "bad image, restored"), "wiki", "stage1")
+}
+
+const restoreButton = "Destructive: restore the backup"

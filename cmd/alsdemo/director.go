@@ -29,6 +29,7 @@ type director struct {
 	hasFleet  atomic.Bool
 
 	nginxUpdates atomic.Int32 // how many versions of nginx the page has published
+	wikiImages   atomic.Int32 // how many images of the wiki the demo has published
 	patchNights  atomic.Int32
 }
 
@@ -74,7 +75,8 @@ func (d *director) controls() []workspace.Control {
 			bots = append(bots, r.controls()...)
 		}
 	}
-	return slices.Concat(onPath(hostsPath, d.hostControls()), onPath(alsPath, d.alsControls()), bots)
+	return slices.Concat(onPath(hostsPath, d.hostControls()), onPath(hostsPath, d.imageControls()),
+		onPath(alsPath, d.alsControls()), bots)
 }
 
 // onPath has the page show controls only to visitors who have chosen a path.

@@ -93,6 +93,7 @@ const monitoring = "monitoring: {newrelic: {license_key: demodemodemodemodemodem
 // extra is added to the config that the scene writes for the bot.
 const extra = monitoring + `
 schedules:
+  - {name: image-check, cluster: web, cron: "0 6 * * *", timezone: UTC, command: stacks status}
 approval: {break_glass: [restart]}
 watch: {every: 10s}
 notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
@@ -123,8 +124,8 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 	// Reads answer in the channel. A private answer with a long output would send a newcomer to a direct message.
 	d.scene, err = scene.Start(scene.Options{
 		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign, Patience: chosen.Patience,
-		Pace: pace, Extra: withPatchWeek(chosen.Extra), Web: true, WebStaging: true, Sources: true, Database: true, Stages: true,
-		Suggest: suggest, Controls: d.controls(), Hints: sharedHints, Paths: paths,
+		Pace: pace, Extra: withPatchWeek(chosen.Extra), Web: true, WebStaging: true, Sources: true, Database: true, Stacks: true,
+		Stages: true, Suggest: suggest, Controls: d.controls(), Hints: sharedHints, Paths: paths,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%s is in use: choose another address, as in `alsbot demo --listen 127.0.0.1:8081` "+
@@ -134,7 +135,8 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 		return err
 	}
 	defer d.scene.Close() //nolint:errcheck // nothing is left to lose
-	if err := errors.Join(d.stockPackages(), d.replaceLibrary(), d.fitHandbook(), d.setPace(0), d.setNight(firstLead)); err != nil {
+	err = errors.Join(d.stockPackages(), d.replaceLibrary(), d.publishWiki(goodWiki), d.fitHandbook(), d.setPace(0), d.setNight(firstLead))
+	if err != nil {
 		return err
 	}
 	if err := d.start(ctx); err != nil {

@@ -13,16 +13,19 @@ import (
 	"alsbot/sim/sweep"
 )
 
-// The screens of every day fit a phone, for a small team and for a large one. web2 is down.
+// The screens of every day fit a phone, for a small team and for a large one. web2 is down. The small team has stacks too.
 func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 	sweep.Nightly(t)
 	for _, hosts := range []int{3, 300} {
 		t.Run(fmt.Sprint(hosts), func(t *testing.T) {
 			var site *scene.Scene
-			f := filmOf(t, scene.Options{Web: true, WebStaging: true, WebSize: hosts, Sources: true, Database: true},
+			hasStacks := hosts == 3
+			f := filmOf(t, scene.Options{Web: true, WebStaging: true, WebSize: hosts, Sources: true, Database: true, Stacks: hasStacks},
 				func(s *scene.Scene) error {
 					site = s
-					return errors.Join((&director{scene: s}).addData(t.Context()), s.Web.FurnishConfigTests("web1"), s.Web.FurnishConfigTests("web3"))
+					d := &director{scene: s}
+					return errors.Join(d.addData(t.Context()), d.publishWiki(goodWiki),
+						s.Web.FurnishConfigTests("web1"), s.Web.FurnishConfigTests("web3"))
 				})
 			name := func(screen string) string { return fmt.Sprint("every day, ", hosts, " hosts, ", screen) }
 			f.do(chromedp.EmulateViewport(390, 700))
@@ -31,6 +34,9 @@ func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 			f.message("backups verified", "took ")
 			f.say("/als find index --node web1")
 			f.fitsOneScreen("1 file matches", name("find"))
+			if hasStacks {
+				f.updateTheWiki(name)
+			}
 			f.say("/als os patch --node web1,web3")
 			f.message("Expect ", "Approve with a comment")
 			f.newestWith("Expect ", name("request"))
@@ -64,4 +70,17 @@ func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 			f.snap(name("home"))
 		})
 	}
+}
+
+// updateTheWiki checks the screens from a waiting image to its installation. name returns the name of a picture.
+func (f film) updateTheWiki(name func(screen string) string) {
+	f.t.Helper()
+	f.say("/als stacks status @web")
+	f.fitsOneScreen("New images wait", name("stacks status"))
+	f.say("/als stacks update --node web1 @web")
+	f.message("Update the images", "Approve with a comment")
+	f.fitsOneScreen("Update the images", name("stacks request"))
+	f.approveIn(inWeb, "Update the images")
+	f.become(scene.Ann, inWeb)
+	f.fitsOneScreen("Updated wiki", name("stacks result"))
 }

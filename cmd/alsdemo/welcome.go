@@ -48,6 +48,11 @@ var paths = []workspace.Path{
 		"Press “Delete a file” below. As Ann, get it back with the form: /als restore",
 		"Back up the shop's database, and its files on each host: /als backup @web",
 		"Test that those backups can be restored: /als backups rehearse latest @web",
+		"See which Compose stacks have a new image: /als stacks status @web",
+		"Back the wiki up and give it that image, and approve as Bob: /als stacks update @web",
+		"Press “Publish a bad image” below. As Ann, watch alsbot undo it on staging by itself: /als stacks update @web-staging",
+		"Press “Publish a bad migration” below, and update staging again. The first button brings the data back: " +
+			"/als stacks update @web-staging",
 		"Give staging the update of tzdata too: /als os patch tzdata @web-staging",
 		"Take only the updates that run on staging, and approve as Bob: /als os patch --all --tested-on web-staging @web",
 		"Press “Skip to the patch night” below. The weekly schedule asks for what staging has tested. Approve as Bob, and watch #web.",

@@ -355,7 +355,7 @@ func (d *Docker) removeImage(name string, img Image) error {
 
 	for _, ctr := range d.Containers {
 		if ctr.ImageID == img.id() {
-			return daemonError("conflict: unable to remove repository reference %q (must force) - container %.12s is using it", name, ctr.ID)
+			return daemonError("conflict: unable to remove repository reference %q - container %.12s is using it", name, ctr.ID)
 		}
 	}
 

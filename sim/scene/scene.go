@@ -59,6 +59,8 @@ type Options struct {
 	Sources bool
 	// Database gives @web the database Shop, and sources for that database and for the files. It needs Web or OnlyWeb.
 	Database bool
+	// Stacks gives some plain hosts stacks of Docker Compose, and all of them a source for stacks. It needs Web or OnlyWeb.
+	Stacks bool
 	// WebSize gives @web another number of hosts.
 	WebSize int
 	// WebStaging adds @web-staging, which has one plain host, needs no approval, and undoes a bad update by itself.
@@ -113,6 +115,11 @@ func Start(o Options) (_ *Scene, err error) {
 	}
 	if o.Database {
 		if err := s.createShop(); err != nil {
+			return nil, err
+		}
+	}
+	if o.Stacks {
+		if err := s.startStacks(); err != nil {
 			return nil, err
 		}
 	}
@@ -271,12 +278,18 @@ func (s *Scene) yaml(o Options) string {
 	if o.Sources {
 		sources = WebSources
 	}
+	if o.Stacks {
+		sources = withStacks(sources)
+	}
 	if s.WebStaging != nil {
 		b.WriteString(hostsConfig("web-staging", "web", s.WebStaging, Web) + sources)
 		w("    reads: %s\n    approvals: %s\n    approval: {effects: []}\n    os: {on_failure: undo}", cmp.Or(o.Reads, "channel"), Web)
 	}
 	if o.Database {
 		sources = sourcesWithShop
+	}
+	if o.Database && o.Stacks {
+		sources = withStacks(sources)
 	}
 	if s.Web != nil {
 		b.WriteString(WebConfig(s.Web, Web) + sources)
