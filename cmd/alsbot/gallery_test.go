@@ -139,7 +139,32 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 			t.Fatal(err)
 		}
 	}
-	return append(operations, "undrain", "os undo", "backups take", "backups restore")
+	writeStackExhibits(t, dir)
+	return append(operations, "undrain", "os undo", "backups take", "backups restore", "stacks update", "stacks undo")
+}
+
+// writeStackExhibits writes a conversation for each bad day of `stacks update` and `stacks undo`.
+func writeStackExhibits(t *testing.T, dir string) {
+	const (
+		update  = "say ann /als stacks update\n"
+		updated = "publish-wiki 2.4.1\n" + update + "press bob Approve\nended succeeded\n"
+		undo    = "say ann /als stacks undo $RUN\n"
+	)
+	for i, day := range []struct{ operation, title, script string }{
+		{"stacks update", "a host is unreachable", "publish-wiki 2.4.1\nfault down@web2 yes\n" + update},
+		{"stacks update", "the registry refuses", "fault registry denied\n" + update},
+		{"stacks update", "the pull fails", "publish-wiki 2.4.1\nfault registry@web2 limit\n" + update},
+		{"stacks update", "the image crashes", "publish-wiki 2.4.1 crashes\n" + update},
+		{"stacks update", "Docker lies", "publish-wiki 2.4.1\nfault pretend@web2 'yes:docker tag'\n" + update},
+		{"stacks undo", "a host is unreachable", updated + "fault down@web2 yes\n" + undo},
+		{"stacks undo", "the old image refuses the data", updated + "cp schema $W1/opt/stacks/wiki/app/schema\n" + undo},
+	} {
+		script := fmt.Sprintf("scene hosts stacks size=2\nstart\n%sexhibit '%s' '%s'\n-- schema --\n8\n",
+			day.script, day.operation, day.title)
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("stacks_%d.txtar", i)), []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // undrainDays are the bad days of `undrain`, after a roll has left web2 drained.
@@ -300,7 +325,7 @@ var varying = [][2]string{
 	{`took (under )?[\d.]+ ?\w+( \d+ ?s)?`, "took …"},
 	{`[\d.]+ [KM]iB( \([\d,]+ bytes\))?`, "SIZE"},
 	{`, \d+ B\b`, ", SIZE"},
-	{`(backups restore|os undo) \w{10}`, "$1 ID"},
+	{`(backups restore|os undo|stacks undo) \w{10}`, "$1 ID"},
 	{`\b[0-9a-f]{64}\b`, "SUM"},
 	{`(under a minute|\d+ (min|s)) old`, "… old"},
 }

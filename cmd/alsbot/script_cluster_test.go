@@ -24,6 +24,8 @@ func applySceneArg(o *scene.Options, word string) string {
 		o.WebSize, _ = strconv.Atoi(value)
 	case "sources":
 		o.Sources = true
+	case "stacks":
+		o.Stacks = true
 	case "web":
 		o.Web = true
 	case "foreign":

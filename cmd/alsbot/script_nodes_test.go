@@ -16,6 +16,7 @@ import (
 
 	"alsbot/internal/runs"
 	"alsbot/sim/node"
+	"alsbot/sim/scene"
 	"alsbot/store"
 )
 
@@ -182,6 +183,19 @@ func cmdFault(ts *testscript.TestScript, _ bool, args []string) {
 
 func cmdPublishPatch(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(stageOf(ts).cluster().Publish(node.Patch{Name: args[0], Description: "published by the script", Severity: "required", Roles: args[1:]}))
+}
+
+func cmdPublishWiki(ts *testscript.TestScript, _ bool, args []string) {
+	img := node.Image{Tag: scene.WikiImage, Version: args[0], Schema: scene.WikiSchema, Crashes: slices.Contains(args[1:], "crashes")}
+	ts.Check(stageOf(ts).scene.PublishImage(img))
+}
+
+func cmdWikiIs(ts *testscript.TestScript, _ bool, args []string) {
+	got, err := stageOf(ts).cluster().Stack(args[0], scene.Wiki)
+	ts.Check(err)
+	if got != "app "+strings.Join(args[1:], " ") {
+		ts.Fatalf("the wiki on %s has %s", args[0], got)
+	}
 }
 
 func cmdNodeHas(ts *testscript.TestScript, neg bool, args []string) {

@@ -41,6 +41,7 @@ import (
 //	                                   prints every layout that the simulator invented in a second style
 //	scene hosts size=N                 @web has the hosts web1 to webN
 //	scene hosts sources                the hosts of @web back up their /srv/shop
+//	scene hosts stacks                 web1 and web2 run the stack wiki in version 2.4.0, web3 runs uptime, and stacks are backed up
 //	scene hosts, scene web             @web, with the plain hosts web1 to web3, is the only cluster, and $CHANNEL is #web; or it
 //	                                   stands beside @prod. Words about nodes take a host's name for IP
 //	cluster prod|fresh|web             choose the cluster that the words about nodes and kato mean from now on
@@ -99,6 +100,7 @@ import (
 //
 //	kato-ran COUNT WORD…               wait until kato was called COUNT times with these words; more calls fail
 //	tool-ran COUNT WORD…               the same for another simulated command of the nodes, such as quotaon
+//	wiki-is HOST VERSION STATUS        the container of the stack wiki has this image, and is running, restarting or exited
 //	node-has IP GLOB, ! node-has …     a node has files that match; it has none
 //	wait-gone IP PATH                  wait until a node no longer has a file
 //	wait-file GLOB BYTES               wait until a file on the bot's host has BYTES, or the bot has renamed it to its final name
@@ -111,6 +113,7 @@ import (
 //
 //	fault NAME [VALUE]                 switch on a fault of the cluster, or off without VALUE; see package node
 //	publish-patch NAME ROLE…           publish a new patch
+//	publish-wiki VERSION [crashes]     move the tag of the stack wiki to a new image
 //	set-config COMPONENT KEY VALUE     set a value in the cluster's configuration
 //	set-role IP ROLE STATE             put a role of a node into a state
 //	add-mount IP PATH DEVICE TYPE      mount a filesystem on a node
@@ -231,7 +234,7 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"fault": cmdFault, "publish-patch": cmdPublishPatch, "set-config": cmdSetConfig, "set-role": cmdSetRole, "add-mount": cmdAddMount, "add-device": cmdAddDevice,
 		"copy-file": cmdCopyFile, "corrupt": cmdCorrupt, "export-size": cmdExportSize, "first-user": cmdFirstUser, "sudo": cmdSudo,
 		"ssh-trust": cmdSSHTrust, "ssh-host": cmdSSHHost, "pause-kato": cmdPauseKato, "resume-kato": cmdResumeKato,
-		"reboot": cmdReboot, "power-off": cmdPowerOff,
+		"reboot": cmdReboot, "power-off": cmdPowerOff, "publish-wiki": cmdPublishWiki, "wiki-is": cmdWikiIs,
 
 		"age-backup": cmdAgeBackup, "nights": cmdNights, "use-s3": cmdUseS3,
 		"s3-class": cmdS3Class, "age-unreachable": cmdAgeUnreachable, "its-time": cmdItsTime,
