@@ -13,7 +13,7 @@ import (
 )
 
 // openingLimit is how long the first conversation may take on a slow machine.
-const openingLimit = time.Minute
+const openingLimit = 3 * time.Minute
 
 // opening lets a night's schedules run, and has Ann and Bob install a patch, so that the page opens on a team at work.
 // kato works without pauses meanwhile.
