@@ -51,6 +51,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"undo", keepAndUndo, false}, {"repair", automaticRepair, false}, {"weeks", idleWeeks, false},
 		{"problems", listOfManyProblems, false}, {"commands", commandsOnAFleet, false},
 		{"stacks", backupOfManyStacks, false}, {"sources", backupOfManySources, false}, {"patterns", snapshotWithPatterns, false},
+		{"downtime", downtimeOfAnUpdate, false}, {"crash", undoOfACrashingImage, false}, {"images", statusOfManyStacks, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {
