@@ -30,6 +30,7 @@ type project struct {
 type composeService struct {
 	Environment map[string]string `json:"environment,omitempty" yaml:"environment,omitempty"`
 	Image       string            `json:"image"                 yaml:"image"`
+	NetworkMode string            `json:"network_mode"          yaml:"network_mode"`
 	Restart     string            `json:"restart"               yaml:"restart"`
 	Volumes     []bind            `json:"volumes"               yaml:"volumes"`
 }

@@ -15,7 +15,7 @@ import (
 // On a plain host, the programs that could reach the real machine's PostgreSQL are guarded too.
 func guarded(plain bool) []string {
 	all := []string{"shutdown", "reboot", "poweroff", "halt", "systemctl", "sudo", "apt", "apt-get", "apt-mark", "dpkg",
-		"docker", "docker-compose"}
+		"docker", "docker-compose", "ctr"}
 	if plain {
 		return slices.Concat(all, postgres.Programs(), []string{"runuser"})
 	}
@@ -27,7 +27,7 @@ const bootIDFile = "/proc/sys/kernel/random/boot_id"
 // systemPaths are the beginnings of the paths that lead to a node's own files. The last three are the files by which a script
 // knows that it runs in a container, as the simulator itself may.
 var systemPaths = []string{bootIDFile, "/proc/locks", "/proc/ ", "/proc/net/", "/proc/sys/net/",
-	"/boot/", dockerSocket, "/var/lib/containerd", "/usr/share/doc/$",
+	"/boot/", dockerSocket, "/var/lib/containerd", "/var/snap/docker/", "/usr/share/doc/$",
 	"/var/cache/alsbot/", "/var/lib/dpkg/", "/var/log/dpkg.log", "/var/run/reboot-required", "/var/run/alsbot-restarted",
 	"/run/systemd/container", "/run/.containerenv", "/.dockerenv"}
 
@@ -41,8 +41,9 @@ var hostDirs = []string{"/etc", "/var/www", "/var/tmp", "/var/backups", "/var/li
 // confine rewrites a command before it runs on the server's node. Absolute paths of guarded commands, a PATH that begins with a
 // directory of the real machine, systemPaths, systemDirs and `cd -P /` then lead to the node's own.
 func (s *server) confine(command string) string {
-	// These paths begin with no slash: Docker's directory as seen from the root, and a stack's folder in a URL's query or in an archive.
-	command = strings.NewReplacer(" var/lib/docker/", " "+s.place+"/var/lib/docker/",
+	// No word begins with a slash in these paths: Docker's directory as seen from the root and as the default of a variable, and a stack's
+	// folder in a URL's query and in an archive.
+	command = strings.NewReplacer(" var/lib/docker/", " "+s.place+"/var/lib/docker/", ":-/var/lib/docker", ":-"+s.place+"/var/lib/docker",
 		url.QueryEscape(StacksDir), url.QueryEscape(s.place+StacksDir),
 		"="+StacksDir[1:], "="+s.place[1:]+StacksDir).Replace(command)
 

@@ -55,7 +55,14 @@ func (line commandLine) is(words ...string) bool {
 
 func (line commandLine) has(option string) bool { return line.options[option] != nil }
 
-func (line commandLine) value(option string) string { return strings.Join(line.options[option], "") }
+// value returns the last value of an option, or "".
+func (line commandLine) value(option string) string {
+	values := line.options[option]
+	if len(values) == 0 {
+		return ""
+	}
+	return values[len(values)-1]
+}
 
 // docker never reaches the daemon of the machine on which the simulator runs.
 func (t *tool) docker() int {
@@ -166,7 +173,7 @@ func (ctr *Container) labels() map[string]string {
 	const prefix = "com.docker.compose."
 	return map[string]string{prefix + "project": ctr.Stack, prefix + "service": ctr.Service, prefix + "oneoff": "False",
 		prefix + "config-hash": ctr.Hash, prefix + "project.working_dir": ctr.Folder,
-		prefix + "project.config_files": filepath.Join(ctr.Folder, composeFile)}
+		prefix + "container-number": "1", prefix + "project.config_files": filepath.Join(ctr.Folder, composeFile)}
 }
 
 // listContainers is `docker ps`. Of the filters, it knows only those for labels.
@@ -211,6 +218,10 @@ func (ctr *Container) restarts() (count int, last time.Time) {
 }
 
 func (t *tool) inspectContainers(format string, names []string) error {
+	return t.machine().Docker.eachContainer(names, func(ctr *Container) error { return t.render(format, t.containerFields(*ctr)) })
+}
+
+func (t *tool) containerFields(ctr Container) fields {
 	// A script that has run `cd -P /` is in the node's directory, and takes that for the root.
 	workingDir, _ := os.Getwd()
 	asSeen := func(path string) string {
@@ -219,20 +230,13 @@ func (t *tool) inspectContainers(format string, names []string) error {
 		}
 		return path
 	}
+	ctr.Folder = asSeen(ctr.Folder)
 
-	return t.machine().Docker.eachContainer(names, func(found *Container) error {
-		ctr := *found
-		ctr.Folder = asSeen(ctr.Folder)
+	var mounts []fields
+	for _, m := range ctr.Mounts {
+		mounts = append(mounts, fields{"Type": m.Type, "Name": "", "Source": asSeen(m.Source), "Destination": m.Target, "RW": true})
+	}
 
-		var mounts []fields
-		for _, m := range ctr.Mounts {
-			mounts = append(mounts, fields{"Type": m.Type, "Name": "", "Source": asSeen(m.Source), "Destination": m.Target, "RW": true})
-		}
-		return t.render(format, ctr.fields(mounts))
-	})
-}
-
-func (ctr *Container) fields(mounts []fields) fields {
 	restarts, started := ctr.restarts()
 	pid, exit, finished := 0, 0, ctr.Stopped
 	if ctr.Status() == "running" {
@@ -306,8 +310,11 @@ func (d *Docker) eachImage(names []string, visit func(name string, img Image) er
 	return err
 }
 
+const architecture = "amd64"
+
 func imageFields(img Image) fields {
 	return fields{"Id": img.id(), "Created": img.Created.Format(time.RFC3339Nano), "RepoDigests": []string{img.reference()},
+		"Os": "linux", "Architecture": architecture,
 		"RootFS": fields{"Type": "layers", "Layers": []string{"sha256:" + hashOf("layer", img.id())}},
 		"Config": fields{"Labels": map[string]string{"org.opencontainers.image.version": img.Version}}}
 }

@@ -103,11 +103,16 @@ func (t *tool) answerRequest(method, target string) (status int, answer fields, 
 	switch {
 	case method == "GET" && path == "/info":
 		return 200, t.dockerInfo(), nil
+	case method == "GET" && path == "/version":
+		return 200, fields{"Arch": architecture}, nil
 	case method == "GET" && isQuestion:
 		request = []string{"ask", tag}
 	case method == "POST" && path == "/images/create":
 		values, _ := url.ParseQuery(query) // A damaged query names no image.
 		request = []string{"pull", values.Get("fromImage") + "@" + values.Get("tag")}
+	case method == "GET":
+		status, answer = t.inspectObject(path)
+		return status, answer, nil
 	default:
 		return 404, fields{"message": "page not found"}, nil
 	}
@@ -135,4 +140,23 @@ func (t *tool) answerRequest(method, target string) (status int, answer fields, 
 		}
 	}
 	return 404, fields{"message": "manifest unknown"}, nil
+}
+
+// inspectObject answers a request for /containers/NAME/json or /images/NAME/json.
+func (t *tool) inspectObject(path string) (status int, answer fields) {
+	d := t.machine().Docker
+	kind, name, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(path, "/"), "/json"), "/")
+
+	err := errUnsimulated
+	switch kind {
+	case "containers":
+		err = d.eachContainer([]string{name}, func(ctr *Container) error { answer = t.containerFields(*ctr); return nil })
+	case "images":
+		err = d.eachImage([]string{name}, func(_ string, img Image) error { answer = imageFields(img); return nil })
+	}
+
+	if err != nil {
+		return 404, fields{"message": err.Error()}
+	}
+	return 200, answer
 }

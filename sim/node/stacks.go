@@ -135,7 +135,7 @@ func (c *Cluster) StartStack(host, name string, tags map[string]string) error {
 	folder := filepath.Join(srv.root, StacksDir, name)
 	text := "services:\n"
 	for _, service := range slices.Sorted(maps.Keys(tags)) {
-		text += fmt.Sprintf("  %s:\n    image: %s\n    restart: unless-stopped\n    volumes:\n"+
+		text += fmt.Sprintf("  %s:\n    image: %s\n    network_mode: bridge\n    restart: unless-stopped\n    volumes:\n"+
 			"      - {type: bind, source: ./%[1]s, target: /data}\n", service, tags[service])
 
 		if err := os.MkdirAll(filepath.Join(folder, service), 0o755); err != nil {

@@ -32,7 +32,8 @@ func tools() map[string]func(*tool) int {
 	all := map[string]func(*tool) int{
 		"su": (*tool).su, "sudo": (*tool).sudo, "ssh": (*tool).ssh, "sh": (*tool).sh,
 		"mount": (*tool).mount, "findmnt": (*tool).findmnt, "df": (*tool).df, "free": (*tool).free, "ps": (*tool).ps,
-		"quotacheck": (*tool).quotacheck, "quotaon": (*tool).quotaon, "docker": (*tool).docker, "docker-compose": (*tool).unsimulated,
+		"quotacheck": (*tool).quotacheck, "quotaon": (*tool).quotaon,
+		"docker": (*tool).docker, "docker-compose": (*tool).unsimulated, "ctr": (*tool).unsimulated,
 		"lsblk": (*tool).lsblk, "blkid": (*tool).blkid, "cmp": (*tool).cmp, "mkfs.ext4": (*tool).mkfs, "mountall": (*tool).mountall,
 	}
 	maps.Copy(all, agentTools())
