@@ -40,7 +40,7 @@ while True:
     try:
         with socket.create_connection(("127.0.0.1", 8080), timeout=0.5) as connection:
             connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
-            version = connection.makefile().read().split("\n\n")[1].strip()
+            version = connection.makefile().read().split("\n\n")[1].split()[0]
         now = time.monotonic()
         if has_failed or version != known:
             print(version, now, now - answered, flush=True)
