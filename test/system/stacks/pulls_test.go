@@ -95,19 +95,19 @@ func TestAStackWithoutRoomOrBackupIsLeftAlone(t *testing.T) {
 		s.web1.Run(`systemctl stop docker.socket docker containerd; mount -t tmpfs -o size=100m small "$1"; systemctl start docker`, store)
 		usedMiB := func() string { return s.web1.Run(`df --output=used -B 50M "$1" | tail -n 1`, store) }
 
-		s.release("1", "big", "small", "unsaved")
+		s.release("1", "big", "small", "moved")
 		s.startPlain("big", "big")
 		s.startPlain("small", "small")
-		s.start(s.web1, "root", "unsaved", `services: {app: {image: "REGISTRY/unsaved:1", volumes: ["/var/files:/data"]}}`)
+		s.start(s.web1, "root", "moved", `services: {app: {image: "REGISTRY/moved:1", volumes: ["/var/files:/data"]}}`)
 		used := usedMiB()
 
-		s.release("2", "small", "unsaved")
+		s.release("2", "small", "moved")
 		s.registry.Publish("big:1", hostbed.Image{Version: "2", ExtraMiB: 96})
 		id := s.beforeTurn("stacks update @web", func() { s.web1.Run("mv /var/files /var/moved") })
-		s.Ends(id, runs.Failed, "big .*left alone: .*disk", "Make room", "unsaved .*left alone: .*no complete backup")
+		s.Ends(id, runs.Failed, "big .*left alone: .*disk", "Make room", "moved .*left alone: .*no longer describe")
 		s.wantContainers("big", "app running 1")
 		s.wantContainers("small", "app running 2")
-		s.wantContainers("unsaved", "app running 1")
+		s.wantContainers("moved", "app running 1")
 		if usedMiB() != used {
 			s.t.Errorf("the space hasn't come back: %s", s.web1.Run(`df -h "$1"`, store))
 		}
@@ -116,12 +116,12 @@ func TestAStackWithoutRoomOrBackupIsLeftAlone(t *testing.T) {
 		id = s.beforeTurn("stacks update @web", func() { s.web1.Run("mount -t tmpfs -o ro full /var/backups") })
 		s.Ends(id, runs.Failed, "no complete backup")
 		s.wantContainers("big", "app running 1")
-		s.wantContainers("unsaved", "app running 1")
+		s.wantContainers("moved", "app running 1")
 
 		s.web1.Run("umount /var/backups")
 		s.doApproved("stacks update @web", runs.Succeeded)
 		s.wantContainers("big", "app running 2")
-		s.wantContainers("unsaved", "app running 2")
+		s.wantContainers("moved", "app running 2")
 	})
 }
 

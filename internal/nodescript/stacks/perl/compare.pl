@@ -50,8 +50,11 @@ sub source_at {
   $mount->{Name} || $mount->{Source};
 }
 
+# has_its_volumes also fails if a mounted folder was moved away. The container still has it, and a new one would get an empty folder.
 sub has_its_volumes {
   my ($container, $service) = @_;
+  return 0 if grep { $_->{Type} eq "bind" and !-e $_->{Source} } @{$container->{Mounts}};
+
   my @named = grep { $_->{type} eq "volume" and $_->{source} } @{$service->{volumes} // []};
   !grep source_at($container, literal($_->{target})) ne $config->{volumes}{$_->{source}}{name}, @named;
 }
