@@ -126,7 +126,7 @@ func TestOnlySchedulesAskARegistry(t *testing.T) {
 		m.morningSays("needs you", "Images: unknown for shop")
 		m.Sleep(3 * time.Hour)
 		m.hears(began, "are unknown")
-		m.lists("cluster:images:registry.example", "needs you")
+		m.contains("the first problem", fmt.Sprint(m.problems()[0]), "needs you cluster:images:registry.example")
 
 		asked, err := m.Web.RegistryRequests("ask")
 		m.Must(err)
