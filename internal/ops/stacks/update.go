@@ -156,7 +156,7 @@ func blockedNote(svc *service, level model.Level) note {
 	isOfWholeStack := svc.Blocker == machine.BlockedByCompose || svc.Blocker == machine.BlockedByBackup
 	if !isOfWholeStack {
 		n.key = findingWaiting
-		n.subject = "Service "+svc.Name()
+		n.subject = "Service " + svc.Name()
 		n.predicate = "keeps its image"
 	}
 	return n
