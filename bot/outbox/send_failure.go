@@ -185,8 +185,10 @@ func (s *attempt) sendFailure(ctx context.Context, r runs.Run, a *runs.Approval)
 // buttons, which change while a broken host is repaired. It only logs errors, because the run's own message matters more and must not
 // wait for the short message.
 func (s *attempt) renewFailure(ctx context.Context, r runs.Run, a *runs.Approval) {
-	// Only a change whose advice has its own buttons needs this.
-	if r.Next.Buttons == nil || r.Effect == model.Read {
+	// Only the advice for a broken host changes. That for packages has its own buttons.
+	isAboutImages := r.Plan != nil && r.Plan.Images != nil
+	mayHaveChanged := r.Next.Buttons != nil || isAboutImages
+	if !mayHaveChanged || r.Effect == model.Read {
 		return
 	}
 

@@ -88,6 +88,9 @@ func (rd Renderer) Failure(r runs.Run, mentioned []string, text, asOf string) Me
 	if shown.Outcome != "" {
 		card.line(card.text(strings.TrimSpace(rest)))
 	}
+	if shown.Since != "" {
+		card.line(card.text(shown.Since))
+	}
 
 	card.context("run "+r.ID, phrase.Shorten(r.BriefWithoutTime(), maxLine), shown.State)
 	card.noButtonsHint = "To see more, type `run " + r.ID + "`."

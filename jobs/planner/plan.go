@@ -32,6 +32,7 @@ import (
 	"alsbot/internal/ops/roles"
 	"alsbot/internal/ops/stacks"
 	"alsbot/internal/ops/status"
+	"alsbot/internal/ops/undrain"
 	"alsbot/internal/ops/work"
 	"alsbot/internal/patch/osupdates"
 	"alsbot/internal/patch/roll"
@@ -161,6 +162,12 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (model.Cluster, model.P
 	reviewsSuspects := installs || stacks.IsUpdate(r.Request) || osupdates.IsUndo(r.Request) || op.Name == status.Status.Name
 	if reviewsSuspects {
 		if err := p.ReviewSuspects(ctx, r); err != nil {
+			return model.Cluster{}, model.Plan{}, err
+		}
+	}
+
+	if op.Name == undrain.Undrain.Name { // Somebody may have repaired a stack by hand.
+		if err := p.reviewImageRepairs(ctx, r); err != nil {
 			return model.Cluster{}, model.Plan{}, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"alsbot/internal/backup/archives"
+	"alsbot/internal/machine"
 	"alsbot/internal/model"
 	"alsbot/internal/model/source"
 	"alsbot/internal/text/prose"
@@ -55,6 +56,11 @@ func judgeReplace(r model.Request, c model.Cluster, p model.Plan, rs model.Resul
 		v.Next = p.Next.And(model.Advise("To put the old data back, type %s.", undo))
 	}
 
+	if v.Outcome == model.Succeeded && isDrainedForRepair(c, host) {
+		v.Account.Touched = slices.Insert(v.Account.Touched, 0, host+" is still drained")
+		v.Next = model.OfferTo("put it back in service", c.Command("undrain", host)).And(v.Next)
+	}
+
 	notes := readNotes(rs...)
 	hasSucceeded := v.Outcome == model.Succeeded // A repeated warning may change the outcome.
 	repeatWarnings(&v, p)
@@ -103,6 +109,13 @@ func hasTouchedLiveData(p model.Plan, rs model.Results) bool {
 		return ran && !res.NotBegun
 	}
 	return began(stepStop) || began(stepOfSwap(0, ""))
+}
+
+// isDrainedForRepair reports whether an update of images has left a host drained, which may have needed this restore.
+func isDrainedForRepair(c model.Cluster, host string) bool {
+	return slices.ContainsFunc(c.History.Open, func(item machine.ShownItem) bool {
+		return item.Node == host && item.Kind == machine.Drained && item.Repair != ""
+	})
 }
 
 // whyNotStarted says what is wrong with the containers that `restore --replace` started at its end, or returns the zero value. before is

@@ -76,8 +76,8 @@ type statusAnswer struct {
 	table [][]string
 	fixes []string
 
-	// These count the stacks, each once for every host.
-	stacks, waiting, unknown, current int
+	// These contain the names of stacks. A stack that several hosts run is in each list that fits one of them.
+	stacks, waiting, unknown, current []string
 	canUpdate, hasHold                bool
 }
 
@@ -101,7 +101,7 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 
 	v := model.Verdict{Outcome: model.Succeeded, Whole: true, Data: model.Data{Images: &model.ImageResult{Hosts: readings}}}
 	v.Show(slices.Concat([]model.Line{{Text: answer.headline(len(unread))}}, unread, answer.lines(c)))
-	if answer.stacks > 0 {
+	if len(answer.stacks) > 0 {
 		v.Report, v.Table = prose.Table(answer.table), answer.table
 	}
 	if len(unread) == len(readings) {
@@ -172,7 +172,7 @@ func (a *statusAnswer) add(host string, services []machine.ServiceImage) {
 	}
 
 	row := stackRow{stack: services[0].Stack, hosts: []string{host}}
-	row.icon, row.text = a.count(names, len(services))
+	row.icon, row.text = a.count(row.stack, names, len(services))
 	row.text = strings.Join(append([]string{row.text}, prose.Unique(reasons)...), ". ")
 
 	for i, other := range a.rows {
@@ -185,23 +185,23 @@ func (a *statusAnswer) add(host string, services []machine.ServiceImage) {
 }
 
 // count counts a stack by its worst state, and describes it. names contains its services by their states.
-func (a *statusAnswer) count(names map[machine.ImageState][]string, services int) (icon, text string) {
+func (a *statusAnswer) count(stack string, names map[machine.ImageState][]string, services int) (icon, text string) {
 	waiting, unknown := names[machine.ImageWaiting], names[machine.ImageUnknown]
-	a.stacks++
+	a.stacks = prose.Unique(append(a.stacks, stack))
 
 	var parts []string
 	if len(waiting) > 0 {
-		a.waiting++
+		a.waiting = prose.Unique(append(a.waiting, stack))
 		icon = model.IconBusy
 		parts = append(parts, "new image for "+prose.UpToThree(waiting))
 	}
 	if len(unknown) > 0 {
-		a.unknown++
+		a.unknown = prose.Unique(append(a.unknown, stack))
 		icon = model.IconWarn
 		parts = append(parts, "unknown for "+prose.UpToThree(unknown))
 	}
 	if icon == "" && len(names[machine.ImageCurrent]) > 0 {
-		a.current++
+		a.current = prose.Unique(append(a.current, stack))
 		icon = model.IconGood
 		parts = append(parts, stateWords[machine.ImageCurrent])
 	}
@@ -221,11 +221,11 @@ func (a *statusAnswer) count(names map[machine.ImageState][]string, services int
 // headline sums the answer up. unreadHosts counts the hosts whose stacks are unknown.
 func (a *statusAnswer) headline(unreadHosts int) string {
 	var sentences []string
-	if a.waiting > 0 {
-		sentences = append(sentences, fmt.Sprintf("New images wait for %d of %s.", a.waiting, prose.Count(a.stacks, "stack")))
+	if len(a.waiting) > 0 {
+		sentences = append(sentences, fmt.Sprintf("New images wait for %d of %s.", len(a.waiting), prose.Count(len(a.stacks), "stack")))
 	}
-	if a.unknown > 0 {
-		sentences = append(sentences, "The state of "+prose.Count(a.unknown, "stack")+" is unknown.")
+	if len(a.unknown) > 0 {
+		sentences = append(sentences, "The state of "+prose.Count(len(a.unknown), "stack")+" is unknown.")
 	}
 	if unreadHosts > 0 {
 		sentences = append(sentences, "The stacks of "+prose.Count(unreadHosts, "host")+" couldn't be read.")
@@ -234,14 +234,14 @@ func (a *statusAnswer) headline(unreadHosts int) string {
 	switch {
 	case len(sentences) > 0:
 		return strings.Join(sentences, " ")
-	case a.stacks == 0:
+	case len(a.stacks) == 0:
 		return "No stack of Docker Compose runs here."
-	case a.current == 0:
+	case len(a.current) == 0:
 		return "No running service takes its image from a tag that alsbot follows."
-	case a.current < a.stacks:
-		return fmt.Sprintf("%d of %s %s up to date.", a.current, prose.Count(a.stacks, "stack"), prose.IsOrAre(a.current))
+	case len(a.current) < len(a.stacks):
+		return fmt.Sprintf("%d of %s %s up to date.", len(a.current), prose.Count(len(a.stacks), "stack"), prose.IsOrAre(len(a.current)))
 	}
-	return prose.CountIs(a.stacks, "stack") + " up to date."
+	return prose.CountIs(len(a.stacks), "stack") + " up to date."
 }
 
 // maxRows is how many stacks fit on a phone. The report has all of them.
