@@ -73,7 +73,7 @@ func TestWhichRunsCanBeUndone(t *testing.T) {
 		{"a patch of a group", runs.Run{Request: model.Request{Operation: "os patch", Group: "all"}, State: runs.Succeeded}, true, false},
 		{"a reboot", runs.Run{Request: model.Request{Operation: "os reboot", Cluster: "web"}, State: runs.Succeeded}, true, false},
 	} {
-		if err := requireUpdate("k3v9t2m7xq", tt.run, tt.isVisible, model.Advice{}); isRefusal(err) == tt.want {
+		if err := requireUpdate("k3v9t2m7xq", tt.run, tt.isVisible, "os patch", model.Advice{}); isRefusal(err) == tt.want {
 			t.Errorf("%s: got the error %v", tt.name, err)
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"alsbot/internal/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
-	"alsbot/sim/scene"
 	"alsbot/sim/sweep"
 )
 
@@ -24,7 +23,8 @@ func TestMain(m *testing.M) {
 }
 
 // acts has, for each operation that restarts or destroys, arguments and nodes that all make different acts. $10 to $12 stand for
-// the root directories of nodes, $BACKUP and $OLDER for two backups, and $UPDATE for a run of `os patch`.
+// the root directories of nodes, $BACKUP and $OLDER for two backups, $UPDATE for a run of `os patch`, and $IMAGES for one of
+// `stacks update`.
 var acts = map[string][]string{
 	"patch install":   {"", "dea-memory-usage-reporting", "vsphere-autoscaling-fix", "--node 10.0.0.12", "--node 10.0.0.13", "--first"},
 	"patch revert":    {"one", "two", "one --node 10.0.0.12", "one --node 10.0.0.13"},
@@ -34,11 +34,13 @@ var acts = map[string][]string{
 		"curl --node web1 @web"},
 	"os undo":         {"$UPDATE @web", "$UPDATE cart @web", "$UPDATE shop @web", "$UPDATE --node web1 @web", "$UPDATE --node web2 @web"},
 	"os reboot":       {"--all @web", "--all --node web1 @web", "--all --node web2 @web"},
+	"stacks update":   {"@web", "blog @web", "wiki @web", "--node web1 @web", "blog --node web1 @web"},
+	"stacks undo":     {"$IMAGES @web", "$IMAGES blog @web", "$IMAGES wiki @web", "$IMAGES --node web1 @web"},
 	"upgrade cluster": {"", "--version 1.3.2"},
 	"upgrade node":    {"--node 10.0.0.12", "--node 10.0.0.13"},
 	"import cluster":  {"$BACKUP", "$OLDER", "$BACKUP --exclude-droplets"},
 	"import node":     {"$BACKUP", "$OLDER", "$BACKUP --node 10.0.0.11"},
-	"backups restore": {"latest --node web1 @web", "latest --node web2 @web"},
+	"backups restore": {"latest --of /srv/shop --node web1 @web", "latest --of /srv/shop --node web2 @web"},
 	"restart":         {"", "dea", "router", "dea router", "dea --node 10.0.0.12", "dea --node 10.0.0.13"},
 	"stop":            {"", "dea", "router", "dea --node 10.0.0.12", "dea --node 10.0.0.13"},
 	"start":           {"", "mysql", "router"},
@@ -72,7 +74,8 @@ func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 
 func TestOtherArgumentsOrOtherNodesMakeAnotherAct(t *testing.T) {
 	sweep.Nightly(t)
-	options := bubble.Options{Web: true, Config: bubble.Config{More: scene.WebSources + "approval: {effects: [destroy]}\n" + procedures}}
+	const sources = "    backup: {sources: [{paths: [/srv/shop]}, {compose: all}]}\n"
+	options := bubble.Options{Web: true, Config: bubble.Config{More: sources + "approval: {effects: [destroy]}\n" + procedures}}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		fill := prepareCluster(t, b)
 		for _, operation := range slices.Sorted(maps.Keys(acts)) {
@@ -132,12 +135,40 @@ func prepareCluster(t *testing.T, b *bubble.Bubble) *strings.Replacer {
 	}
 	update := b.Ended(b.Do("os patch cart shop @web").Run, runs.Succeeded).ID
 	b.Ended(b.Do("backup @web").Run, runs.Succeeded)
+	images := updateStacks(t, b)
 	older := do("export cluster " + b.Nodes.Path("10.0.0.11", "/mnt/ebs/older.tgz"))
 	b.Sleep(time.Minute)
 	newer := do("export cluster")
 	root := func(address string) string { return b.Nodes.Path(address, "/") }
-	return strings.NewReplacer("$BACKUP", newer, "$OLDER", older, "$UPDATE", update,
+	return strings.NewReplacer("$BACKUP", newer, "$OLDER", older, "$UPDATE", update, "$IMAGES", images,
 		"$10", root("10.0.0.10"), "$11", root("10.0.0.11"), "$12", root("10.0.0.12"))
+}
+
+// updateStacks gives two stacks on both hosts an update, and publishes the next images. It returns the ID of the update.
+func updateStacks(t *testing.T, b *bubble.Bubble) string {
+	t.Helper()
+	stacks := []string{"blog", "wiki"}
+	publish := func(version string) {
+		for _, stack := range stacks {
+			if err := b.Web.PublishImage(node.Image{Tag: "registry.example.com/" + stack + ":1", Version: version}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+
+	publish("1.0")
+	for _, stack := range stacks {
+		for _, host := range []string{"web1", "web2"} {
+			if err := b.Web.StartStack(host, stack, map[string]string{"app": "registry.example.com/" + stack + ":1"}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+
+	publish("1.1")
+	update := b.Ended(b.Do("stacks update @web").Run, runs.Succeeded)
+	publish("1.2")
+	return update.ID
 }
 
 // plan returns the dry run of a command, which must have steps.
