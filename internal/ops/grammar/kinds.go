@@ -135,11 +135,11 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 const maxMainCommands = 12
 
 // mainCommands returns the first few commands that run on the request's cluster, each in backticks. It leaves out the commands of
-// alsbot itself, and the subcommands of `backups`.
+// alsbot itself, the subcommands of `backups`, and those for stacks, which many hosts don't have.
 func (p *parser) mainCommands() (names []string) {
 	for _, op := range p.catalogue {
 		isForOtherClusters := len(op.Clusters) > 0 && p.req.Cluster != "" && !slices.Contains(op.Clusters, p.req.Cluster)
-		isMinor := op.Family == model.FamilyBuiltin || strings.HasPrefix(op.Name, "backups ")
+		isMinor := op.Family == model.FamilyBuiltin || strings.HasPrefix(op.Name, "backups ") || op.Images
 		if !isForOtherClusters && !isMinor {
 			names = append(names, "`"+op.Name+"`")
 		}
