@@ -222,7 +222,7 @@ func (a *statusAnswer) count(stack string, names map[machine.ImageState][]string
 func (a *statusAnswer) headline(unreadHosts int) string {
 	var sentences []string
 	if len(a.waiting) > 0 {
-		sentences = append(sentences, fmt.Sprintf("New images wait for %d of %s.", len(a.waiting), prose.Count(len(a.stacks), "stack")))
+		sentences = append(sentences, "New images wait for "+prose.NameOrCount(a.waiting, "stack")+".")
 	}
 	if len(a.unknown) > 0 {
 		sentences = append(sentences, "The state of "+prose.Count(len(a.unknown), "stack")+" is unknown.")
