@@ -21,7 +21,7 @@ type fields = map[string]any
 var errUnsimulated = errors.New("a simulated node can't do that")
 
 func daemonError(format string, args ...any) error {
-	return fmt.Errorf("Error response from daemon: "+format, args...) //nolint:staticcheck // These are Docker's words.
+	return fmt.Errorf("Error response from daemon: "+format, args...)
 }
 
 // commandLine is the arguments of docker, divided into its options and its other words.
@@ -213,8 +213,8 @@ func (ctr *Container) restarts() (count int, last time.Time) {
 		return 0, ctr.Started
 	}
 
-	delays := max(0, clock().Sub(ctr.Started)/restartDelay)
-	return 1 + int(delays), ctr.Started.Add(delays * restartDelay)
+	elapsed := max(0, clock().Sub(ctr.Started))
+	return 1 + int(elapsed/restartDelay), ctr.Started.Add(elapsed.Truncate(restartDelay))
 }
 
 func (t *tool) inspectContainers(format string, names []string) error {

@@ -82,9 +82,9 @@ func TestWhatBecomesOfAnImage(t *testing.T) {
 	forWiki := func(s *imageSituation) { s.schedule.Request.Args = []string{"wiki"} }
 	held := func(s *imageSituation) { s.cluster.Holds["new"] = machine.ImageHold{Cluster: "web", HasBroken: true} }
 	blocked := func(b machine.ImageBlocker) edit { return func(s *imageSituation) { s.shop.Blocker = b } }
-	tested := func(days time.Duration) edit {
+	tested := func(days int) edit {
 		return func(s *imageSituation) {
-			s.schedule.Test = &Test{Staging: &Staging{Name: "edge"}, For: days * testDay}
+			s.schedule.Test = &Test{Staging: &Staging{Name: "edge"}, For: time.Duration(days) * testDay}
 			s.schedule.Request.Flags = map[string][]string{model.FlagTestedOn: {"edge"}}
 		}
 	}
@@ -95,12 +95,12 @@ func TestWhatBecomesOfAnImage(t *testing.T) {
 	}
 
 	current := func(s *imageSituation) { s.shop.State, s.shop.WaitingSince = machine.ImageCurrent, never }
-	askedAgo := func(days time.Duration) edit {
-		return func(s *imageSituation) { s.shop.Asked = testNow.Add(-days * testDay) }
+	askedAgo := func(days int) edit {
+		return func(s *imageSituation) { s.shop.Asked = testNow.AddDate(0, 0, -days) }
 	}
-	refusedFor := func(days time.Duration) edit {
+	refusedFor := func(days int) edit {
 		return func(s *imageSituation) {
-			s.shop.State, s.shop.UnknownSince = machine.ImageUnknown, testNow.Add(-days*testDay)
+			s.shop.State, s.shop.UnknownSince = machine.ImageUnknown, testNow.AddDate(0, 0, -days)
 		}
 	}
 	secondStack := func(s *imageSituation) {
