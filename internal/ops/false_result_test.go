@@ -167,8 +167,9 @@ func changes(b *opstest.Simulation) []change {
 // for a new boot ID, so no judge has a source for it.
 // The worker also makes the health check of `undrain`, whose steps are the config's.
 // test/system/databases lets the programs lie that back up plain hosts, and test/simulated/undo lets apt lie in an undo.
+// The updates of stacks need Docker, and test/system/stacks judges them by their hosts.
 var notTried = []string{"backups fetch", "backups put", "backups prune", "backups verify", "backups rehearse", "monitor newrelic install",
-	"os reboot", "undrain", "backups take", "backups restore", "os undo"}
+	"os reboot", "undrain", "backups take", "backups restore", "os undo", "stacks update", "stacks undo"}
 
 func resurvey(t *testing.T, b *opstest.Simulation) {
 	_, _, b.Cluster.Nodes, _ = probe.ReadSurvey(b.Probe(t, probe.SurveySteps("kato")), "")

@@ -45,6 +45,8 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		"backups take": true, "backups restore": true, // These need plain hosts, on which test/system/databases kills their steps.
 		"os undo":      true, // It needs plain hosts too. test/simulated/undo lets its steps fail.
 		"backups find": true, // It needs plain hosts too. test/system/databases gives it backups that it can't read.
+
+		"stacks update": true, "stacks undo": true, // These need Docker. test/system/stacks lets their steps fail.
 	}
 	known := map[string]model.Result{} // nothing changes the cluster, so each script runs once
 	texts := []string{

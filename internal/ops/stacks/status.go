@@ -86,8 +86,11 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 	answer := statusAnswer{table: [][]string{{"HOST", "SERVICE", "IMAGE", "VERSION", "STATE"}}}
 
 	var unread []model.Line
+	var fixOfUnread model.Advice
 	for _, reading := range readings {
 		if reading.Unknown != "" {
+			listed, _ := rs.Of(probeList, reading.Host)
+			fixOfUnread = fixOfUnread.Or(listed.Fix.AsSentence())
 			unread = append(unread, model.Line{Icon: model.IconBad, Head: reading.Host, Text: "unknown: " + reading.Unknown})
 			continue
 		}
@@ -112,7 +115,7 @@ func judgeStatus(r model.Request, c model.Cluster, p model.Plan, rs model.Result
 		v.Next = model.Advice{Text: answer.fixes[0]}
 	}
 	if len(unread) > 0 {
-		v.Next = v.Next.Or(model.OfferTo("see how the hosts are", c.Command("status")))
+		v.Next = v.Next.Or(fixOfUnread.And(model.OfferTo("see how the hosts are", c.Command("status"))))
 	}
 	if answer.canUpdate {
 		update := model.Request{Operation: updateName, Args: r.Args, Cluster: c.Name, Flags: r.FlagsAmong(model.FlagNode, model.FlagSkip)}

@@ -155,7 +155,7 @@ func TestAnUndoWorksAfterAPruneAndOldImagesExpire(t *testing.T) {
 
 		expire := func(wanted ...string) {
 			s.t.Helper()
-			o.cluster = gatedRoll + "os: {undo_within: 1s}\n"
+			o.cluster = gatedRoll + "os: {undo_within: 0}\n"
 			s.Reconfigure(o.forBot())
 
 			slices.Sort(wanted)
