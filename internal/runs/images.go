@@ -280,9 +280,16 @@ func concludeImageUndo(tx store.Tx, undo *Run) error {
 	var text string
 	switch {
 	case works:
-		text = cause + ", and was undone. " + where + " works again, and the new image is held back everywhere."
-		for _, warning := range undo.Verdict.Warnings {
-			text += " " + prose.Sentence(warning)
+		verb := " works"
+		if len(prose.Unique(hosts)) > 1 {
+			verb = " work"
+		}
+
+		text = cause + ", and was undone. " + where + verb + " again, and the new image is held back everywhere."
+		if undo.Verdict != nil { // An undo that found nothing to do may have none.
+			for _, warning := range undo.Verdict.Warnings {
+				text += " " + prose.Sentence(warning)
+			}
 		}
 		update.Repair.Host = ""
 		update.Next = update.adviceAfterImageUndo()
@@ -294,12 +301,16 @@ func concludeImageUndo(tx store.Tx, undo *Run) error {
 		update.Next = undo.Next.Or(model.OfferTo("see what the undo did", model.Typed("run "+undo.ID)))
 	}
 
+	if keeping := update.hostsKeepingBrokenImages(); len(keeping) > 0 {
+		text += " The new image still runs on " + prose.NameOrCount(keeping, "host") + ", which passed the checks."
+	}
+
 	update.Rechecked = &Later{At: undo.Ended, Text: text}
 	return storeRepair(tx, update)
 }
 
-// adviceAfterImageUndo offers the rest of an update whose broken hosts work again, if it has stacks that it didn't reach.
-func (r *Run) adviceAfterImageUndo() model.Advice {
+// brokenDigests returns the images of the stacks with which a host failed.
+func (r *Run) brokenDigests() map[string]bool {
 	isBroken := map[string]bool{}
 	for _, s := range r.brokenStacks() {
 		change, _ := r.Plan.Images.ChangeOf(s.Host, s.Stack)
@@ -307,6 +318,24 @@ func (r *Run) adviceAfterImageUndo() model.Advice {
 			isBroken[image.To] = true
 		}
 	}
+	return isBroken
+}
+
+// hostsKeepingBrokenImages returns the hosts that passed their turns with an image that broke another host. No undo touches them.
+func (r *Run) hostsKeepingBrokenImages() (hosts []string) {
+	isBroken := r.brokenDigests()
+	for _, s := range r.UpdatedStacks() {
+		change, _ := r.Plan.Images.ChangeOf(s.Host, s.Stack)
+		if slices.ContainsFunc(change.Images, func(image model.ImageChange) bool { return isBroken[image.To] }) {
+			hosts = append(hosts, s.Host)
+		}
+	}
+	return prose.Unique(hosts)
+}
+
+// adviceAfterImageUndo offers the rest of an update whose broken hosts work again, if it has stacks that it didn't reach.
+func (r *Run) adviceAfterImageUndo() model.Advice {
+	isBroken := r.brokenDigests()
 
 	hasWorkLeft := false
 	for _, change := range r.Plan.Images.Changes {
