@@ -1,4 +1,5 @@
-# You don't have to write a config: `alsbot setup HOST…` writes one for you. See docs/install.md.
+# You don't have to write a config: `alsbot setup HOST…` writes one for you.
+# See docs/guide/install.md.
 # This file is for looking things up. It has every key, with its default or an example.
 #
 #   Part 1  has what a small team with Debian or Ubuntu hosts needs: the hosts, their updates and
@@ -40,14 +41,14 @@ clusters:
       - {name: db1, address: 192.0.2.13, roles: [db]}
     # The user that alsbot logs in as. Required, unless every host has its own.
     user: deploy
-    # The user's private SSH key. Default: none, which uses the SSH agent. docs/ssh.md explains
-    # passphrases, agents and certificates.
+    # The user's private SSH key. Default: none, which uses the SSH agent.
+    # docs/reference/ssh.md explains passphrases, agents and certificates.
     identity_file: /etc/alsbot/id_ed25519
     # The file with the host keys. alsbot refuses a host whose key isn't in this file.
     # `alsbot trust production` shows the keys, and adds them if you give --yes. Required.
     known_hosts: /etc/alsbot/known_hosts
     # A bastion (SSH jump host) to connect through, as user@host:port, or a list that begins with the
-    # one nearest to alsbot. Default: none. See docs/ssh.md.
+    # one nearest to alsbot. Default: none. See docs/reference/ssh.md.
     via: ""
     # The ID of the cluster's Slack channel, not its name. alsbot posts the cluster's reports there.
     # Commands that people type there apply to this cluster. Default: none.
@@ -147,7 +148,7 @@ clusters:
       # servers, containers and volumes. HOST: before an entry limits it to that host. This key takes
       # nothing out of a backup. Default: none. See docs/reference/unprotected.md.
       ignore: []              # e.g. [/srv/cache, redis, "db2:postgresql"]
-      # The repository of the incremental sources. Default: none. See docs/large-trees.md.
+      # The repository of the incremental sources. Default: none. See docs/reference/large-trees.md.
       restic:
         repository: ""        # e.g. "sftp:box@nas:restic/{HOST}"
         password: ""          # e.g. file:/etc/alsbot/restic_password
@@ -180,9 +181,10 @@ clusters:
       # Steps that put the host back into service when it is healthy again. Example:
       #   [{name: join the pool, on: lb1, run: [lbctl, enable, "{NODE}"]}]
       undrain: []
-      # After `os patch`, `os reboot` and `restart`, a plain host's services, containers, ports, sockets,
-      # sites, firewall tables and mounts must be back. This key lists the exceptions, as names or patterns
-      # with * and ?. ["*"] turns the comparison off. Default: none. See docs/reference/services.md.
+      # After an update, an undo, a reboot or a restart, a plain host's services, containers, ports,
+      # addresses, sites, firewall tables and mounts must be back. This key lists the exceptions, as
+      # names or patterns with * and ?. ["*"] turns the comparison off. Default: none.
+      # See docs/reference/services.md.
       ignore: []            # e.g. ["worker*", old.example.com, 8080, /mnt/usb]
       # How many plain hosts may be out of service at once, as a number or a percentage such as 25%.
       # Hosts that are at work, drained, unhealthy or unreachable all count. ALS nodes always go one
@@ -217,7 +219,8 @@ clusters:
     # Who sees the answer to a command that only reads, such as `status`. private: only the person
     # who asked. channel: everyone in the channel. Default: private.
     reads: private
-    # Several keys, which alsbot tries in the same order as ssh. Default: none. See docs/ssh.md.
+    # Several keys, which alsbot tries in the same order as ssh. Default: none.
+    # See docs/reference/ssh.md.
     # Example: {files: [/etc/alsbot/id_new, /etc/alsbot/id_old], only: true, agent: none}
     identities:
     # Runs commands as this user, with `su -`. Default: the login user. See docs/reference/als.md.
@@ -231,7 +234,8 @@ clusters:
     # The cluster's previous name, after a rename. Default: none. See docs/reference/operating.md.
     formerly: ""            # e.g. prod
 
-  # An ALS or Stackato cluster. If you have none, go on to `schedules`. See docs/cluster.md.
+  # An ALS or Stackato cluster. If you have none, go on to `schedules`.
+  # See docs/guide/als-and-stackato.md.
   # It takes the keys above, except those for plain hosts: hosts, and the backup's sources, restic and
   # ignore. Its machines are called nodes.
   - name: als
@@ -297,7 +301,7 @@ schedules:
     # the schedule has no cluster.
     channel: ""
     # The https URL of a check at healthchecks.io or a similar monitor, which alerts you when no run
-    # succeeds in time. Default: none. See docs/notices.md.
+    # succeeds in time. Default: none. See docs/reference/notices.md.
     ping: ""                # e.g. https://hc-ping.com/UUID
     # true allows a monitor in your own network, or behind a proxy in your own network.
     # Default: false.
@@ -318,8 +322,9 @@ schedules:
   # This schedule posts the daily report. Without `cluster`, the report covers all clusters.
   - {name: report, cron: "0 7 * * *", timezone: Europe/Berlin, command: daily, channel: C0OPS}
 
-# The connection to Slack. See docs/slack.md. If neither this file nor the environment has a Slack
-# setting, alsbot runs without Slack. Channels and the IDs of people count as Slack settings.
+# The connection to Slack. See docs/guide/connect-slack.md.
+# If neither this file nor the environment has a Slack setting, alsbot runs without Slack. Channels
+# and the IDs of people count as Slack settings.
 slack:
   # The app-level token, with the scope connections:write. Required in socket mode. To keep it out
   # of this file, set ALSBOT_SLACK__APP_TOKEN.
@@ -347,7 +352,7 @@ access:
   operator: [S0OPS, U123]   # can read, and request changes
   approver: [S0LEADS]       # can read, and approve or reject requests
 
-# Mail and webhooks, which also work without Slack. Default: none. See docs/notices.md.
+# Mail and webhooks, which also work without Slack. Default: none. See docs/reference/notices.md.
 notify:
   # A name of your choice for this target.
   - name: oncall
@@ -368,7 +373,8 @@ notify:
     # The clusters or groups whose events this target receives. Default: all.
     clusters: []            # e.g. [production]
 
-# Access for monitoring and for the command line. See docs/operating.md and docs/command-line.md.
+# Access for monitoring and for the command line.
+# See docs/guide/run-alsbot.md and docs/reference/command-line.md.
 admin:
   # Maps login names on the alsbot host to Slack user IDs, such as {ann: U0ANN}. A user who isn't
   # listed can't request commands that need approval. Under sudo and su, the person who logged in
@@ -413,7 +419,7 @@ store:
   # The remaining keys are for replicas.
   # bolt: one alsbot keeps the store in one file.
   # etcd: several replicas of alsbot share the store. One replica is active, and the others stand
-  # by. See docs/replicas.md.
+  # by. See docs/reference/replicas.md.
   # Default: bolt.
   engine: bolt
   # Used only with `engine: etcd`. Keys that are empty here have no default.

@@ -285,7 +285,7 @@ func (c *checker) checkSnapshotLocations(ctx context.Context, cfg *config.Config
 	hasCopies := slices.ContainsFunc(cfg.Clusters, func(cl config.Cluster) bool { return len(cl.Backup.Fetch) > 0 })
 	if hasCopies && len(cfg.Store.Snapshots.To) == 0 {
 		c.report("warn", "store", "backups have copies, but alsbot's runs and audit log would be lost with this machine: "+
-			"set store.snapshots, as docs/recovery.md describes")
+			"set store.snapshots, as docs/guide/way-back.md describes")
 	}
 
 	for _, location := range cfg.Store.Snapshots.To {

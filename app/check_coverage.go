@@ -73,7 +73,7 @@ func (c *checker) warnAboutMissingSchedules(cfg *config.Config) {
 			}
 		}
 		if len(unpatched) > 0 {
-			c.report("warn", "clusters "+cl.Name, "no schedule patches %s: to add one with `os patch`, see docs/patch-week.md",
+			c.report("warn", "clusters "+cl.Name, "no schedule patches %s: to add one with `os patch`, see docs/guide/staging.md",
 				prose.List(unpatched))
 		}
 
@@ -89,7 +89,7 @@ func (c *checker) warnAboutStackSchedules(cfg *config.Config, cl config.Cluster)
 	hasStacks := len(configured.StackSources(cl, cl.HostNames()...)) > 0
 	if hasStacks && len(configured.Schedules(cfg, cl, stacks.Status.Name, stacks.Update.Name)) == 0 {
 		c.report("warn", "clusters "+cl.Name, "no schedule looks for new images of its stacks: to add one with `stacks status`, "+
-			"see docs/stack-updates.md")
+			"see docs/guide/update-stacks.md")
 	}
 
 	if configured.IsStaging(cfg, cl) { // An update needs no backup there.

@@ -74,7 +74,7 @@ func (c *checker) checkKey(ctx context.Context, what string, keys executor.Targe
 	belongsToSession := strings.HasPrefix(login.Agent, "/tmp/") || strings.HasPrefix(login.Agent, "/run/user/")
 	if asService() && belongsToSession {
 		c.report("warn", what, "the service can't use the SSH agent at %s, which belongs to a login session. "+
-			"Give the service an agent of its own, as docs/ssh.md shows", login.Agent)
+			"Give the service an agent of its own, as docs/reference/ssh.md shows", login.Agent)
 	}
 }
 

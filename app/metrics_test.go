@@ -23,7 +23,7 @@ import (
 	"alsbot/store"
 )
 
-var update = flag.Bool("update", false, "write the table of docs/metrics.md anew")
+var update = flag.Bool("update", false, "write the table of docs/reference/metrics.md anew")
 
 // monitored starts a bot that has something to say in every metric: a backup
 // that is too old, an open item, and a schedule that runs every second.
@@ -84,7 +84,7 @@ func absent(a *app.App, body string) (names []string) {
 	return names
 }
 
-// docs/metrics.md lists the metrics of the code, and no others, each with the first sentence of its help.
+// docs/reference/metrics.md lists the metrics of the code, and no others, each with the first sentence of its help.
 func TestMetricsDocument(t *testing.T) {
 	_, a := monitored(t)
 	families, err := a.Metrics().Gather()
@@ -103,7 +103,7 @@ func TestMetricsDocument(t *testing.T) {
 		meaning, _, _ := strings.Cut(f.GetHelp()+" ", ". ")
 		table += fmt.Sprintf("| `%s` | %s | %s | %s. |\n", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), meaning)
 	}
-	const file = "../docs/metrics.md"
+	const file = "../docs/reference/metrics.md"
 	doc, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

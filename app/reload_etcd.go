@@ -57,7 +57,7 @@ func (s restart) checkSameEtcd(ctx context.Context) error {
 		return nil
 	}
 
-	const howToMove = "take a snapshot, stop all replicas, and restore it there as docs/replicas.md says"
+	const howToMove = "take a snapshot, stop all replicas, and restore it there as docs/reference/replicas.md says"
 	if current.Prefix != next.Prefix {
 		return anotherStoreError("store.etcd.prefix", current.Prefix, howToMove)
 	}

@@ -21,7 +21,7 @@ type chat interface {
 
 // noSlackNote is what `check` and the log say about a config without Slack.
 const noSlackNote = "alsbot runs without Slack, because the config has no Slack setting. " +
-	"Use `alsbot do`, and see docs/slack.md to connect it"
+	"Use `alsbot do`, and see docs/guide/connect-slack.md to connect it"
 
 // noSlack replaces the bot if the config has no Slack. It empties the outbox, so that nothing piles up, and nothing old
 // is posted if Slack is set up later.

@@ -1,4 +1,4 @@
-# Runs one alsbot in a container. See docs/install.md.
+# Runs one alsbot in a container. See docs/reference/installation.md.
 # 1. Put config.yaml, the SSH key id_ecdsa and the files with secrets into /etc/alsbot.
 #    They must belong to user 10001.
 # 2. In the config, write `bot_token: file:bot_token` and

@@ -1,4 +1,4 @@
-# Runs three replicas of alsbot on Kubernetes, with their store in etcd. See docs/replicas.md.
+# Runs three replicas of alsbot on Kubernetes, with their store in etcd. See docs/reference/replicas.md.
 # One replica is active. Another replica takes over during a rollout, or if a Kubernetes node fails.
 # First create the file known_hosts with `alsbot trust`, on any machine.
 # Fill in the ConfigMap and the image, then run:

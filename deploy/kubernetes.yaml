@@ -1,4 +1,5 @@
-# Runs one alsbot on Kubernetes. See docs/install.md. Fill in the ConfigMap and the image, then run:
+# Runs one alsbot on Kubernetes. See docs/reference/installation.md.
+# Fill in the ConfigMap and the image, then run:
 #   kubectl create secret generic alsbot --from-file=app_token --from-file=bot_token --from-file=id_ecdsa
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec alsbot-0 -- alsbot trust prod          # shows host keys: compare them with the nodes' own

@@ -65,12 +65,12 @@ func TestTheRpmNeedsNoToolOfDebian(t *testing.T) {
 	s.sees("removed", calls, "disable")
 }
 
-// The config of docs/cluster.md, pasted over the package's, starts as the unit does: in /, where alsbot can't write.
+// The config of docs/guide/als-and-stackato.md, pasted over the package's, starts as the unit does: in /, where alsbot can't write.
 // Slack is a closed port of this host.
 func TestTheConfigOfTheFirstCluster(t *testing.T) {
 	sweep.Nightly(t)
 	s := start(t, filepath.Dir(built(t, "*.deb")))
-	config := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "../docs/cluster.md"))[1]
+	config := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "../docs/guide/als-and-stackato.md"))[1]
 	config = strings.NewReplacer("-example", "-1", "10.0.0.10:22", "127.0.0.1:1").Replace(faraway.Schedules(config))
 	const env = "export ALSBOT_SLACK__API_URL=http://127.0.0.1:1/ ALSBOT_ADMIN__LISTEN=127.0.0.1:0\n"
 	s.run("dpkg --no-triggers --install /packages/*.deb; install -d -o alsbot /run/alsbot")

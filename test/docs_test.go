@@ -19,11 +19,11 @@ import (
 func documents(t *testing.T) []string {
 	t.Helper()
 	top, _ := filepath.Glob("*.md") // Glob fails only for a wrong pattern.
-	guide, _ := filepath.Glob("docs/*.md")
-	reference, _ := filepath.Glob("docs/reference/*.md")
+	entrances, _ := filepath.Glob("docs/*.md")
+	pages, _ := filepath.Glob("docs/*/*.md")
 	ofTests, _ := filepath.Glob("test/*.md")
 	ofBench, _ := filepath.Glob("test/bench/*.md")
-	return slices.Concat(top, guide, reference, ofTests, ofBench)
+	return slices.Concat(top, entrances, pages, ofTests, ofBench)
 }
 
 var (
@@ -85,6 +85,18 @@ func TestTheContentsOfTheManual(t *testing.T) {
 	}
 }
 
+// People name a page by its file, in a search and in a question. So no two pages have one name.
+func TestEachPageHasItsOwnName(t *testing.T) {
+	seen := map[string]string{}
+	for _, page := range documents(t) {
+		name := strings.ToLower(path.Base(page))
+		if other, isTaken := seen[name]; isTaken && name != "readme.md" {
+			t.Errorf("%s and %s have one name", other, page)
+		}
+		seen[name] = page
+	}
+}
+
 // Every file and every anchor that a document links to exists.
 func TestLinksOfDocuments(t *testing.T) { followLinks(t) }
 
@@ -120,7 +132,7 @@ var (
 // Every message that the pages about problems quote is in the source, word for word.
 func TestQuotedMessages(t *testing.T) {
 	said := sentences(t)
-	for doc, least := range map[string]int{"docs/troubleshooting.md": 60, "docs/replicas.md": 5} {
+	for doc, least := range map[string]int{"docs/troubleshooting.md": 60, "docs/reference/replicas.md": 5} {
 		text := fencedBlock.ReplaceAllString(read(t, doc), "")
 		quotes := quotation.FindAllStringSubmatch(text, -1)
 		if len(quotes) < least || len(quotes) != strings.Count(text, "“") {
@@ -203,13 +215,13 @@ func joined(e ast.Expr) string {
 	return ""
 }
 
-// The config in docs/cluster.md and config.example.yaml name the same files.
+// The config in docs/guide/als-and-stackato.md and config.example.yaml name the same files.
 func TestTheFirstConfigHasThePathsOfTheExample(t *testing.T) {
 	example := read(t, "config.example.yaml")
-	config := regexp.MustCompile("(?s)```yaml\n.*?```").FindString(read(t, "docs/cluster.md"))
+	config := regexp.MustCompile("(?s)```yaml\n.*?```").FindString(read(t, "docs/guide/als-and-stackato.md"))
 	paths := regexp.MustCompile(`(?:identity_file|known_hosts): \S+`).FindAllString(config, -1)
 	if len(paths) != 2 {
-		t.Errorf("docs/cluster.md names %q", paths)
+		t.Errorf("docs/guide/als-and-stackato.md names %q", paths)
 	}
 	for _, path := range paths {
 		if !strings.Contains(example, path+"\n") {

@@ -57,7 +57,8 @@ func TestInstalledDocuments(t *testing.T) {
 	contains(t, read(t, dir+"/opt/lib/systemd/system/alsbot.service"), "ExecStart=/opt/bin/alsbot serve")
 	t.Chdir(dir + "/opt/share/doc/alsbot")
 	followLinks(t)
-	contains(t, read(t, "config.yaml"), regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "docs/cluster.md"))[1])
+	chapter := read(t, "docs/guide/als-and-stackato.md")
+	contains(t, read(t, "config.yaml"), regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(chapter)[1])
 	if _, err := os.Stat("CONTRIBUTING.md"); err == nil {
 		t.Error("CONTRIBUTING.md is installed")
 	}

@@ -1,5 +1,5 @@
 // Package metrics exposes alsbot's Prometheus metrics: those that it counts as things happen, and those that a scrape reads from the
-// store. docs/metrics.md lists them, and a test keeps that list equal to the code.
+// store. docs/reference/metrics.md lists them, and a test keeps that list equal to the code.
 //
 // A label is a name or one of alsbot's own words. It is never a text that a node prints or a person types.
 package metrics

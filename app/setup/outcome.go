@@ -138,7 +138,8 @@ func (s *Setup) describeUnprotected() []string {
 
 	// A core is the main node of an ALS cluster, and has the name of that cluster.
 	for _, name := range s.hostsWhere(func(h change.Host) bool { return h.IsCore }) {
-		lines = append(lines, "External databases of @"+name+". A test of its restore needs a spare cluster: see docs/cluster.md.")
+		lines = append(lines, "External databases of @"+name+". A test of its restore needs a spare cluster: "+
+			"see docs/guide/als-and-stackato.md.")
 	}
 
 	staging := s.hostsWhere(func(h change.Host) bool { return h.IsStaging })

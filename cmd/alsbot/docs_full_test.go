@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -17,10 +16,9 @@ import (
 // the path, the tokens are in the environment, and a directory
 // of the test's own stands for the service's directories and is the working directory.
 func TestBlocksOfDocuments(t *testing.T) {
-	guide, _ := filepath.Glob("../../docs/*.md") // Glob fails only for a wrong pattern.
-	reference, _ := filepath.Glob("../../docs/reference/*.md")
+	pages, _ := filepath.Glob("../../docs/*/*.md") // Glob fails only for a wrong pattern.
 	blocks := 0
-	for _, doc := range slices.Concat(guide, reference) {
+	for _, doc := range pages {
 		raw, err := os.ReadFile(doc)
 		if err != nil {
 			t.Fatal(err)

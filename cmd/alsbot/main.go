@@ -119,7 +119,7 @@ func (c *cli) root() *cobra.Command {
 			"Every command of Slack works here too, such as `alsbot os status`. `alsbot help all` lists them.\n" +
 			"Before a restart or a replacement of data, alsbot asks you, unless a colleague has to approve.\n" +
 			"\n" +
-			"docs/command-line.md explains the exit statuses, shell completion and --json.",
+			"docs/reference/command-line.md explains the exit statuses, shell completion and --json.",
 		Example: `  alsbot setup web1 db1         # set up the service
   alsbot status                 # how are the servers?
   alsbot patch --dry-run        # what would a patch do?

@@ -23,7 +23,7 @@ func (c *cli) recover() *cobra.Command {
 		Long: "Bring alsbot back on a new machine, from its config and its keys. Stop alsbot first.\n" +
 			"The command shows what it has found, and asks whether the old alsbot is off. Then it restores the newest snapshot,\n" +
 			"adopts the backups in the locations and on the nodes, and takes over the nodes.\n" +
-			"It never replaces a store that has runs. If you run it again, it does what is left. See docs/recovery.md.",
+			"It never replaces a store that has runs. If you run it again, it does what is left. See docs/guide/way-back.md.",
 		Example: "  alsbot recover\n  alsbot recover --yes --snapshot /backup/alsbot.db",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if opts.Config, err = c.load(); err != nil {

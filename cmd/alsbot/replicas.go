@@ -14,7 +14,7 @@ func (c *cli) replicas() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "replicas", Short: "list alsbot's replicas, and show which one is active", Args: cobra.NoArgs,
 		Long: "List alsbot's replicas, and show which one is active. The list comes from etcd, so this works on every host,\n" +
-			"even if no replica is running. See docs/replicas.md.",
+			"even if no replica is running. See docs/reference/replicas.md.",
 		Example: `  alsbot replicas
   alsbot replicas --json | jq -r '.[] | select(.serves) | .host'`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -33,7 +33,7 @@ func (c *cli) storeCopy() *cobra.Command {
 		Use: "copy --from STORE --to STORE", Short: "copy all records and output to another store, and verify the copy", Args: cobra.NoArgs,
 		Long: "Copy all records and output to another store, and verify the copy. Stop alsbot first.\n" +
 			"STORE is bolt:PATH for a file, or etcd: for the etcd in the config.\n" +
-			"If the copy is interrupted, run the command again. See docs/replicas.md.",
+			"If the copy is interrupted, run the command again. See docs/reference/replicas.md.",
 		Example: `  alsbot store copy --from bolt:/var/lib/alsbot/alsbot.db --to etcd:
   alsbot store copy --from etcd: --to bolt:/var/lib/alsbot/alsbot.db
   alsbot store copy --from bolt:/backup/alsbot.db --to etcd: --replace    # restores a snapshot`,

@@ -101,7 +101,7 @@ func (f film) picture(name string, pieces ...string) {
 		return
 	}
 	if file, err = shrink(file); err == nil {
-		err = os.WriteFile(filepath.Join("..", "..", "docs", name+".png"), file, 0o644)
+		err = os.WriteFile(filepath.Join("..", "..", "docs", "pictures", name+".png"), file, 0o644)
 	}
 	if err != nil {
 		f.t.Fatalf("%s: %v", name, err)

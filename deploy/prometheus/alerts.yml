@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. They expect a scrape job with the name alsbot.
-# docs/metrics.md has that scrape config, and describes the metrics.
+# docs/reference/metrics.md has that scrape config, and describes the metrics.
 #
 # The rules about clusters follow alsbot's list of problems, so they are quiet about what is on plan or muted.
 # An alert with the severity `critical` is worth waking somebody. A `warning` can wait until morning.

@@ -25,7 +25,7 @@ func (p Rules) CheckApprovable(r runs.Run) error {
 		And(p.adviseFile(r)).
 		And(p.AdviseNoApproval(r)).
 		And(p.adviseBreakGlass(r)).
-		And(model.Advise("Connect Slack to get approvals: see docs/slack.md"))
+		And(model.Advise("Connect Slack to get approvals: see docs/guide/connect-slack.md"))
 	return model.NothingStarted(model.Refusal{Text: "`" + r.Request.Operation + "` needs approval, and approvals need Slack", Next: next})
 }
 

@@ -72,7 +72,7 @@ func explain(err error) error {
 	advice := "check store.etcd.endpoints, the network, and that most members of etcd run"
 	switch {
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		advice = "compact and defragment etcd, then run `etcdctl alarm disarm`; docs/replicas.md says how"
+		advice = "compact and defragment etcd, then run `etcdctl alarm disarm`; docs/reference/replicas.md says how"
 	case errors.Is(err, rpctypes.ErrPermissionDenied):
 		advice = "give store.etcd.user a role that reads and writes every key below store.etcd.prefix"
 	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty):

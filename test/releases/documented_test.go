@@ -172,7 +172,7 @@ func documentedFields(t *testing.T) map[string]string {
 func documentedStatuses(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, status := range find(t, `(?m)^\| (\d+) \|`, section(t, "../../docs/command-line.md", "Exit statuses")) {
+	for _, status := range find(t, `(?m)^\| (\d+) \|`, section(t, "../../docs/reference/command-line.md", "Exit statuses")) {
 		all["exit status "+status] = "exit .*: " + status
 	}
 	for _, status := range find(t, `(\d)\s(?:OK|WARNING|CRITICAL|UNKNOWN)`, section(t, "../../docs/reference/operating.md", "Monitor alsbot")) {

@@ -21,8 +21,8 @@ var documents = []string{"*.md", "docs"}
 // TestEachFileThatATestNamesCounts finds what is missing here.
 var readers = map[string][]string{
 	"internal/ops":             {"internal/backup", "internal/ops", "internal/patch"},
-	"app":                      {"docs/metrics.md", "docs/troubleshooting.md"},
-	"cmd/alsbot":               {"docs/*.md", "docs/reference", "CONTRIBUTING.md", "test/testdata", "test/releases/1.0.0"},
+	"app":                      {"docs/reference/metrics.md", "docs/troubleshooting.md"},
+	"cmd/alsbot":               {"docs/guide", "docs/reference", "CONTRIBUTING.md", "test/testdata", "test/releases/1.0.0"},
 	"cmd/alsdemo":              {"docs/tutorial.md", "docs/reference/commands.md"},
 	"deploy":                   documents,
 	"app/setup/change":         {"README.md", "test/releases"},
@@ -30,15 +30,15 @@ var readers = map[string][]string{
 	"app/setup/yamledit":       {"README.md", "docs", "test/releases"},
 	"test":                     {"*"},
 	"test/bench":               {"docs/reference/performance.md"},
-	"test/releases":            {"docs/command-line.md", "docs/reference/json.md", "docs/reference/operating.md"},
+	"test/releases":            {"docs/reference/command-line.md", "docs/reference/json.md", "docs/reference/operating.md"},
 	"test/simulated/promotion": {"README.md"},
 	"test/simulated/smallteam": {"README.md"},
 	"test/suites":              {"*"},
-	"test/system/databases": {"docs/large-trees.md", "docs/reference/containers.md", "docs/reference/host-backups.md",
+	"test/system/databases": {"docs/reference/large-trees.md", "docs/reference/containers.md", "docs/reference/host-backups.md",
 		"docs/reference/restores.md"},
 	"test/system/faults": {"bot/inbox", "executor", "internal/config", "internal/ops/grammar"}, // F32 runs their fuzz tests.
-	"test/system/guide":  {"README.md", "docs/*.md", "docs/reference/by-hand.md"},
-	"test/system/vm":     {"docs/cluster.md"}, // The package's config comes from that page.
+	"test/system/guide":  {"README.md", "docs/guide", "docs/reference/by-hand.md"},
+	"test/system/vm":     {"docs/guide/als-and-stackato.md"}, // The package's config comes from that page.
 }
 
 // inputsOf returns a function that reports whether a file can change the result of a job.

@@ -84,7 +84,7 @@ func TestAChangeRepeatsOnlyTheJobsThatReadIt(t *testing.T) {
 	for file, jobs := range map[string]string{
 		"bin/alsbot":             "",
 		"docs/other.md":          "quick",
-		"docs/metrics.md":        "quick app",
+		"docs/reference/metrics.md":        "quick app",
 		"app/app_test.go":        "quick app",
 		"test/real/testdata/new": "quick real",
 		"test/bed/boot.sh":       "quick real",

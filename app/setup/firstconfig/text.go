@@ -22,10 +22,10 @@ const headTemplate = `# alsbot's config, written by "alsbot init". config.exampl
 admin: {socket: %[2]s}
 store:
   path: %[1]s
-  # With a daily snapshot on another machine, "alsbot recover" brings these records back: see docs/recovery.md.
+  # With a daily snapshot on another machine, "alsbot recover" brings these records back: see docs/guide/way-back.md.
   # snapshots: {to: [/mnt/nas/alsbot], age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key"}
 
-# What restarts something needs the approval of a second person, in Slack: see docs/slack.md.
+# What restarts something needs the approval of a second person, in Slack: see docs/guide/connect-slack.md.
 # Until Slack is connected, remove the # from the last line here to patch and reboot without approval.
 # Only commands that destroy data need approval then. With [], a restore needs none either.
 # approval: {effects: [destroy]}
@@ -44,7 +44,7 @@ const healthCheck = `    # alsbot updates one host at a time, and continues only
     #   healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5m}]
 `
 
-const backupTemplate = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/host-backups.md.
+const backupTemplate = `    # "backup" saves these databases and paths, and "restore" brings them back: see docs/guide/back-up.md.
     # backup:
     #   fetch: /mnt/nas/alsbot   # copies that outlast the hosts
     #   age_recipients: [age1…]  # their key, from "age-keygen -o backup.key"; or write "encrypt: false"
@@ -60,7 +60,7 @@ const tailTemplate = `
 #   - {name: %s, cluster: %s, cron: "30 6 * * *", command: %s}
 #   - {name: morning, cron: "0 8 * * *", command: daily}
 
-# Alerts go into the log. This target also gets them by mail, and the daily report: see docs/notices.md.
+# Alerts go into the log. This target also gets them by mail, and the daily report: see docs/reference/notices.md.
 # notify:
 #   - name: me
 #     url: "smtp://localhost:25/?from=alsbot@example.com&to=me@example.com"

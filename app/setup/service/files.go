@@ -34,7 +34,7 @@ func (a account) owns(info os.FileInfo) bool { return int(info.Sys().(*syscall.S
 func serviceAccount() (a account, err error) {
 	u, err := user.Lookup(Name)
 	if err != nil {
-		return a, errors.New("there is no user alsbot for the service. Install alsbot's package first, as docs/install.md shows")
+		return a, errors.New("there is no user alsbot for the service. Install alsbot's package first, as docs/guide/install.md shows")
 	}
 	_, err = fmt.Sscan(u.Uid+" "+u.Gid, &a.uid, &a.gid)
 	return a, err

@@ -84,7 +84,7 @@ func (a account) ensureKey(file string) (public string, err error) {
 
 	public = PublicKey(private)
 	if public == "" {
-		return "", fmt.Errorf("setup can't read the key %s. Move it away, or go on by hand as docs/ssh.md shows", file)
+		return "", fmt.Errorf("setup can't read the key %s. Move it away, or go on by hand as docs/reference/ssh.md shows", file)
 	}
 	if !isOwn {
 		return public, nil
@@ -124,7 +124,7 @@ func (a account) rotate(ctx context.Context, rec *record, result change.Result, 
 	successors := map[string]visit.Key{} // successors contains the new key for each old key file.
 	for _, rotation := range result.Rotations {
 		if exists(rotation.From + "-cert.pub") {
-			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/ssh.md shows",
+			return fmt.Errorf("%s has a certificate, which a new key would lack. Replace the key by hand, as docs/reference/ssh.md shows",
 				rotation.From)
 		}
 
@@ -200,7 +200,7 @@ func testLogins(ctx context.Context, exec *executor.Executor, logins []login) fa
 func rotationError(addFailures, testFailures failures) error {
 	fix := "Start a host that is down, or retire it with --remove. If a host refuses the old key, name that host beside --new-key. "
 	if slices.ContainsFunc(addFailures, func(f failure) bool { return f.isBastion }) {
-		fix = "If a bastion runs no commands, replace the key by hand, as docs/ssh.md shows. "
+		fix = "If a bastion runs no commands, replace the key by hand, as docs/reference/ssh.md shows. "
 	}
 	return fmt.Errorf("the service keeps its old key, because the new one doesn't work everywhere:\n%s\n"+
 		"%sUntil then, keep the keys that you had saved before", slices.Concat(addFailures, testFailures), fix)

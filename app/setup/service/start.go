@@ -51,7 +51,7 @@ func CanRun(ctx context.Context) error {
 			"To run alsbot yourself, use `alsbot init` and `alsbot serve`. For containers, see docs/reference/installation.md")
 	}
 	if exec.CommandContext(ctx, "systemctl", "cat", Name).Run() != nil {
-		return errors.New("systemd has no service alsbot. Install alsbot's package first, as docs/install.md shows")
+		return errors.New("systemd has no service alsbot. Install alsbot's package first, as docs/guide/install.md shows")
 	}
 	_, err := serviceAccount()
 	return err

@@ -84,7 +84,7 @@ func configs(t *testing.T) map[string]string {
 	all := map[string]string{}
 	block := regexp.MustCompile("(?sm)^```yaml\n(.*?)^```")
 	for _, pattern := range []string{"../../../config.example.yaml", "../../../test/releases/*/config.example.yaml", "../../../README.md",
-		"../../../docs/*.md", "../../../docs/reference/*.md", "../../../deploy/procedures/*.yaml", *moreConfigs} {
+		"../../../docs/*/*.md", "../../../deploy/procedures/*.yaml", *moreConfigs} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			raw, err := os.ReadFile(file)

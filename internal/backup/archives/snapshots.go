@@ -83,7 +83,7 @@ func KeysFor(repository string) model.Advice {
 	if source.LocalRepository(repository) != "" || strings.HasPrefix(repository, "sftp:") {
 		return model.Advice{}
 	}
-	return model.Advise("Give it the login or the keys, as docs/large-trees.md#run-restic-by-hand shows.")
+	return model.Advise("Give it the login or the keys, as docs/reference/large-trees.md#run-restic-by-hand shows.")
 }
 
 // ResticCommand returns a restic command with the given arguments, for the shell of a host. restic then asks for the password.

@@ -40,7 +40,7 @@ var problems = map[string]blocker{
 	"path":      {"a path doesn't exist", model.Advise("If it is lost, restore it. Otherwise correct `paths` or `on` in backup.sources.")},
 	"inside":    {"a path leads into the backup directory", model.Advise("Correct backup.sources, or change backup.directory.")},
 	"secret": {"alsbot's own secrets stay out of every backup",
-		model.Advise("Remove that path from backup.sources, and save it as docs/host-backups.md#save-alsbots-own-keys shows.")},
+		model.Advise("Remove that path from backup.sources, and save it as docs/guide/back-up.md#save-alsbots-own-keys shows.")},
 	"excluded":   {"a pattern of exclude matches a whole path", model.Advise("Correct backup.sources.")},
 	"switch":     {why: "it couldn't be put in its place"},
 	"set_beside": {why: "it couldn't get its name"},

@@ -25,7 +25,7 @@ var (
 )
 
 // pageOfRestic is the page of the manual with the repairs that take several commands.
-const pageOfRestic = "docs/large-trees.md"
+const pageOfRestic = "docs/reference/large-trees.md"
 
 // repository is the repository of one host. Another host may open it for a restore.
 type repository struct {

@@ -109,7 +109,7 @@ var meanings = []meaning{
 	{kind: NoPath, class: Gap, words: "it lacks these paths, which didn't exist: %s",
 		fix: "If a path is lost, restore it. Otherwise correct `paths` or `on` in backup.sources."},
 	{kind: Secret, class: Gap, words: "it lacks these paths, because alsbot's own secrets stay out of every backup: %s",
-		fix: "Remove them from backup.sources, and save them as docs/host-backups.md#save-alsbots-own-keys shows."},
+		fix: "Remove them from backup.sources, and save them as docs/guide/back-up.md#save-alsbots-own-keys shows."},
 	{kind: Emptied, class: Gap, words: "it lacks the files of these paths, which had become empty: %s",
 		fix: "Mount or restore what is missing, and back up again."},
 	{kind: Unmounted, class: Gap, words: "it lacks the files of %s, where no disk is mounted",

@@ -123,7 +123,7 @@ func (p *parser) refuseOnHosts(op model.Operation, typed string) error {
 	}
 
 	if isRoleCommand {
-		next = "To " + op.Name + " a service, define a procedure with that name: see docs/procedures.md. " +
+		next = "To " + op.Name + " a service, define a procedure with that name: see docs/guide/own-commands.md. " +
 			"`restart UNIT` restarts a service, or starts one that has failed. " + next
 	}
 

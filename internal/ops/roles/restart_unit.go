@@ -214,7 +214,7 @@ func refuseAbsentUnit(r model.Request, c model.Cluster, switchedOff, running []s
 	case isHost:
 		fix = model.Advise("%s is a host. To reboot it, type %s.", name, c.Command("os", "reboot", "--all", "--node", name))
 	case len(running) == 0:
-		fix = model.Advise("This command needs systemd. For other hosts, define a procedure: see docs/procedures.md.")
+		fix = model.Advise("This command needs systemd. For other hosts, define a procedure: see docs/guide/own-commands.md.")
 	}
 
 	return model.Refuse(fix.NeedingOtherWords(), "no host of this request has the service %s", name)

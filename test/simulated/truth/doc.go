@@ -13,7 +13,7 @@
 //  2. no night ends with a healthy cluster stopped or in maintenance, if its plan would have ended that;
 //  3. no unseen run puts a host into service that somebody else took out.
 //
-// Weeks with the routine of docs/patch-week.md hold that production never gets a version that staging hasn't run for two days, or
+// Weeks with the routine of docs/guide/staging.md hold that production never gets a version that staging hasn't run for two days, or
 // that nobody has approved (routine_test.go). They also hold a law of progress (progress_test.go): if staging runs a security update
 // well and people approve, production has it by the second Thursday. Otherwise the channel was told why, with a command that works.
 //

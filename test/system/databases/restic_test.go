@@ -21,7 +21,7 @@ import (
 // These tests run the real restic: Debian's, and the current one of conda-forge.
 
 const (
-	resticPage     = "../../../docs/large-trees.md"
+	resticPage     = "../../../docs/reference/large-trees.md"
 	resticPassword = `a'long'pa$s\word=*`
 	onTheNAS       = "/mnt/nas/restic/web1"
 	keepThree      = "keep: {last: 3, daily: 0, weekly: 0, monthly: 0}"

@@ -27,8 +27,8 @@ func TestMain(m *testing.M) {
 
 // These chapters need other servers than those of the README, so each has a test of its own.
 const (
-	alsChapter    = "docs/cluster.md"
-	stacksChapter = "docs/stack-updates.md"
+	alsChapter    = "docs/guide/als-and-stackato.md"
+	stacksChapter = "docs/guide/update-stacks.md"
 )
 
 var chapterInReadme = regexp.MustCompile(`(?m)^\| \[\d+\. .*\]\((docs/.*\.md)\)`)

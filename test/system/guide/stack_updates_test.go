@@ -106,7 +106,7 @@ func TestTheChapterOnStacks(t *testing.T) {
 	r.others["meanwhile"] = m.happen
 	r.follow(stacksChapter)
 
-	if said := m.script("sudo -u alsbot alsbot check", 0, "stacks update --tested-on staging"); strings.Contains(said, "stack-updates.md") {
+	if said := m.script("sudo -u alsbot alsbot check", 0, "stacks update --tested-on staging"); strings.Contains(said, "update-stacks.md") {
 		t.Errorf("a schedule for stacks is missing:\n%s", said)
 	}
 }
