@@ -22,6 +22,9 @@ import (
 	"alsbot/store"
 )
 
+// large is the size of the backup that is copied.
+const large = 256 * mib
+
 // backups measures a backup on its way from a node, through a
 // real sshd, beside scp and sftp.
 func backups(b *testing.B, f *figures) {
@@ -47,11 +50,11 @@ func backups(b *testing.B, f *figures) {
 		const someone = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p" // of age's documentation
 		fetched, grew := run("plain", "")
 		sealed, sealedGrew := run("sealed", someone)
-		beside := f.add("256 MiB backup fetched, summed and on disk", speed, fetched)
+		beside := f.backups.add("a copy of 256 MiB, with its checksum and on disk", speed, fetched)
 		beside("`scp` alone", large/n.time(b, "scp", "-q", "-O", n.remote(), dir+"/scp.tgz"), goal{})
 		beside("`sftp` alone", large/n.time(b, "sftp", "-q", n.remote(), dir+"/sftp.tgz"), goal{})
-		f.add("… encrypted", speed, sealed)("not encrypted", fetched, goal{})
-		f.add("… memory for either", size, max(grew, sealedGrew))("bound", 100*mib, goal{most: 1})
+		f.backups.add("… encrypted", speed, sealed)("not encrypted", fetched, goal{})
+		f.sizes.add("more memory for a copy of 256 MiB", size, max(grew, sealedGrew))("the limit", 100*mib, goal{most: 1})
 		must(b, os.RemoveAll(dir))
 	}
 }

@@ -174,10 +174,10 @@ func (r race) backUpAndRestore() {
 	for range rounds() {
 		n.Run(forgetBackups)
 		took := timed(1, func() { r.mustSucceed(r.bot.Ask("backup")) })
-		r.f.add(fmt.Sprintf("`backup` of %s, %d MiB", r.title, r.mebibytes), seconds, took)(
+		r.f.backups.add(fmt.Sprintf("`backup` of %s, %d MiB", r.title, r.mebibytes), seconds, took)(
 			"`borgmatic create check`", r.timeBorgmatic("create check"), backupGoal)
 		if r.mebibytes == largeSize {
-			beside := r.f.add("… its size, "+r.title, size, r.bytesIn("/var/backups/alsbot"))
+			beside := r.f.sizes.add(fmt.Sprintf("a backup of %s, %d MiB", r.title, r.mebibytes), size, r.bytesIn("/var/backups/alsbot"))
 			beside("borg's repository", r.bytesIn("/var/tmp/borg"), goal{})
 		}
 
@@ -185,7 +185,7 @@ func (r race) backUpAndRestore() {
 			r.search()
 		}
 
-		beside := r.f.add(fmt.Sprintf("`restore` of %s, %d MiB", r.title, r.mebibytes), seconds, r.timeRestore())
+		beside := r.f.backups.add(fmt.Sprintf("`restore` of %s, %d MiB", r.title, r.mebibytes), seconds, r.timeRestore())
 		n.Run(r.tidy)
 		if r.restoreOf == "" {
 			beside("`borgmatic restore`", r.timeBorgmatic("restore --archive latest"), restoreGoal)
@@ -200,7 +200,7 @@ func (r race) backUpAndRestore() {
 // search looks for a part of a file's name in the only backup. borg has an index of the names, and an archive has none.
 func (r race) search() {
 	took := timed(1, func() { r.mustSucceed(r.bot.Ask("backups find perl")) })
-	beside := r.f.add(fmt.Sprintf("`backups find` in %d MiB of files", r.mebibytes), seconds, took)
+	beside := r.f.backups.add(fmt.Sprintf("`backups find` in %d MiB of files", r.mebibytes), seconds, took)
 	beside("`borgmatic list --find`", r.timeBorgmatic("list --find perl"), goal{})
 }
 
@@ -221,7 +221,8 @@ func (r race) backUpWhileBusy() {
 
 	for range rounds() {
 		n.Run(forgetBackups)
-		beside := r.f.add("queries of a busy site during `backup`", perSecond, queriesDuring(func() { r.mustSucceed(r.bot.Ask("backup")) }))
+		rate := queriesDuring(func() { r.mustSucceed(r.bot.Ask("backup")) })
+		beside := r.f.backups.add("queries of a busy site during `backup`", perSecond, rate)
 		beside("without a backup", queriesDuring(func() { n.Run("sleep 8") }), goal{least: 0.6})
 		beside("during borgmatic's", queriesDuring(func() { r.timeBorgmatic("create check") }), goal{})
 	}

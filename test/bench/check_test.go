@@ -29,11 +29,12 @@ func checkOfManyHosts(b *testing.B, f *figures) {
 		return (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
 	}
 	for range rounds() {
-		beside := f.add("`check` of 100 clusters of 50 hosts, processor time", seconds, processorTime(many))
+		beside := f.growth.add("`check` of 100 clusters of 50 hosts, processor time", seconds, processorTime(many))
 		beside("10 clusters of 50 hosts", processorTime(few), goal{most: 15})
-		beside = f.add("`check` of 3,000 hosts with a source each, processor time", seconds, processorTime(manySources))
+		beside = f.growth.add("`check` of 3,000 hosts with a source each, processor time", seconds, processorTime(manySources))
 		beside("300 hosts", processorTime(fewSources), goal{most: 12})
-		beside = f.add("the refusal of a config with 50 ranges of 9,999 hosts, processor time", seconds, timeOfRefusal(b, f.bin, tooMany))
+		refusal := timeOfRefusal(b, f.bin, tooMany)
+		beside = f.growth.add("the refusal of a config with 50 ranges of 9,999 hosts, processor time", seconds, refusal)
 		beside("the limit", 0.25, goal{most: 1})
 	}
 }

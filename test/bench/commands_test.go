@@ -52,6 +52,6 @@ func commandsOnAFleet(b *testing.B, f *figures) {
 		}
 
 		what := fmt.Sprintf("the slowest command on 300 simulated hosts %s (%s), processor time", in.words, slowest)
-		f.add(what, seconds, many[in.name][slowest])("3 hosts", few[in.name][slowest], goal{most: 100})
+		f.growth.add(what, seconds, many[in.name][slowest])("3 hosts", few[in.name][slowest], goal{most: 100})
 	}
 }

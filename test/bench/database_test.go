@@ -44,7 +44,7 @@ func memoryOfABackup(b *testing.B, f *figures) {
 	small := memory()
 	asPostgres(growShop(1024 * mib))
 	for range rounds() {
-		f.add("the bot's memory for a backup of 1 GiB", size, memory())("the same with 100 MiB", small, goal{most: 1.05})
+		f.sizes.add("memory during a backup of 1 GiB", size, memory())("the same with 100 MiB", small, goal{most: 1.05})
 	}
 }
 
@@ -57,7 +57,7 @@ func backupOfManyFiles(b *testing.B, f *figures) {
 	n.Run(`mkdir /srv/many; mount -t tmpfs -o nr_inodes=2m,size=6g many /srv/many; cd /srv/many; perl -e 'for $d (1 .. 1000) {
 		mkdir $d; for (1 .. 1000) { open F, ">$d/$_" or die; print F $_ % 10 ? "$d $_" x 20 : "x" x 1024 } }'`)
 	for range rounds() {
-		beside := f.add("`backup` of a million files", seconds, timed(1, func() { bot.Shown(bot.Ask("backup"), "1 of 1 backup verified") }))
+		beside := f.backups.add("`backup` of a million files", seconds, timed(1, backupOf(bot, 1)))
 		beside("the same archive, check and checksum by hand", timed(1, func() {
 			n.Run(`cd /var/tmp; tar --acls --xattrs --xattrs-include='*' --sparse -c /srv/many 2>/dev/null | zstd -T0 >all
 				sha256sum all & tar --zstd -tvf all >/dev/null; wait; sync all; rm all`)
@@ -74,6 +74,6 @@ func surveyOfManyFiles(b *testing.B, f *figures) {
 	for range rounds() {
 		took := timed(1, func() { bot.End(bot.Ask("backups")) })
 		bot.Shown(bot.Runs()[0].ID, "/srv on web1  no backup")
-		f.add("the look for data without a backup, beside a million files", seconds, took)("bound", 2, goal{most: 1})
+		f.backups.add("`backups` on a host with a million files", seconds, took)("the limit", 2, goal{most: 1})
 	}
 }

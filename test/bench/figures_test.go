@@ -1,18 +1,16 @@
 //go:build full
 
-// Package bench_test measures alsbot beside other tools and baselines. A baseline is the same
-// work in a minimal Go program, in the same run, on the same disk.
+// Package bench_test measures what people wait for, beside the tools that they could use instead.
 // `make bench` writes the tables of docs/reference/performance.md. The README beside this file has the method of each row.
 package bench_test
 
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -31,44 +29,52 @@ func TestMain(m *testing.M) {
 // BenchmarkFigures runs once, whatever -benchtime says, and prints the tables. Whole ones go into the document.
 func BenchmarkFigures(b *testing.B) {
 	other := os.Getenv("BENCH_BINARY")
-	f := &figures{bin: cmp.Or(other, "../../bin/alsbot"), baseline: build(b, "./testdata/baseline")}
-	whole := other == ""
-	for _, part := range []struct {
-		name    string
-		measure func(*testing.B, *figures)
-		short   bool
-	}{
-		{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"read", warmRead, true}, {"start", startUp, true},
-		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
-		{"history", history, false}, {"changes", changesOfALongLog, false},
-		{"output", output, false}, {"backups", backups, false}, {"database", memoryOfABackup, false},
-		{"borgmatic", besideBorgmatic, false},
-		{"survey", surveyOfManyFiles, false},
-		{"files", backupOfManyFiles, false}, {"restic", nightOfALargeTree, false}, {"recovery", recovery, false},
-		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
-		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
-		{"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false}, {"thousand", rollOfManyHosts, false},
-		{"undo", keepAndUndo, false}, {"repair", automaticRepair, false}, {"weeks", idleWeeks, false},
-		{"problems", listOfManyProblems, false}, {"commands", commandsOnAFleet, false},
-		{"stacks", backupOfManyStacks, false}, {"sources", backupOfManySources, false}, {"patterns", snapshotWithPatterns, false},
-		{"downtime", downtimeOfAnUpdate, false}, {"crash", undoOfACrashingImage, false}, {"images", statusOfManyStacks, false},
-	} {
-		before := len(f.rows) + len(f.waits)
-		if part.short || !testing.Short() {
+	f := &figures{bin: cmp.Or(other, "../../bin/alsbot")}
+	isWhole := other == ""
+
+	for _, part := range parts {
+		before := f.size()
+		if part.isShort || !testing.Short() {
 			b.Run(part.name, func(b *testing.B) { part.measure(b, f) })
 		}
-		whole = whole && len(f.rows)+len(f.waits) > before
+		isWhole = isWhole && f.size() > before
 	}
-	table := f.table()
-	fmt.Print(table)
-	if whole && !b.Failed() {
-		const path, mark = "../../docs/reference/performance.md", "<!-- make bench -->\n"
-		text, err := os.ReadFile(path)
+
+	sections := f.sections()
+	for _, name := range slices.Sorted(maps.Keys(sections)) {
+		if sections[name] != "" {
+			fmt.Println(sections[name])
+		}
+	}
+
+	// All figures of the page come from one run.
+	if isWhole && !b.Failed() {
+		text, err := os.ReadFile(page)
 		must(b, err)
-		parts := strings.Split(string(text), mark)
-		parts[1] = table
-		must(b, os.WriteFile(path, []byte(strings.Join(parts, mark)), 0o644))
+		must(b, os.WriteFile(page, []byte(withSections(string(text), sections)), 0o644))
 	}
+}
+
+// parts are measured in this order, which is also that of the rows in each table.
+var parts = []struct {
+	name    string
+	measure func(*testing.B, *figures)
+	isShort bool
+}{
+	{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"fleet", oneCommandOnEach, false},
+	{"group", readOnGroup, false}, {"start", startUp, true}, {"waits", waits, false},
+
+	{"borgmatic", besideBorgmatic, false}, {"files", backupOfManyFiles, false}, {"restic", nightOfALargeTree, false},
+	{"backups", backups, false}, {"survey", surveyOfManyFiles, false}, {"database", memoryOfABackup, false},
+
+	{"updates", updatesOfEach, false}, {"roll", rollOfRealHosts, false}, {"services", rollWithComparison, false},
+	{"undo", keepAndUndo, false}, {"repair", automaticRepair, false},
+	{"downtime", downtimeOfAnUpdate, false}, {"crash", undoOfACrashingImage, false},
+
+	{"images", statusOfManyStacks, false}, {"stacks", backupOfManyStacks, false}, {"sources", backupOfManySources, false},
+	{"patterns", snapshotWithPatterns, false}, {"recovery", recovery, false}, {"thousand", rollOfManyHosts, false},
+	{"commands", commandsOnAFleet, false}, {"problems", listOfManyProblems, false}, {"check", checkOfManyHosts, false},
+	{"clusters", manyClusters, false}, {"history", history, false}, {"weeks", idleWeeks, false},
 }
 
 // rounds is how often each row is measured.
@@ -78,76 +84,6 @@ func rounds() int {
 	}
 	return 3
 }
-
-// figures collects the rows of the tables.
-type figures struct {
-	bin, baseline string // the programs
-	rows          []*row
-	waits         []wait
-}
-
-// row holds what alsbot and what stands beside it have come to in each round.
-type row struct {
-	what, beside string
-	unit         unit
-	goal         goal
-	ours, theirs []float64
-}
-
-// goal bounds the ratio of a row; 0 is no bound.
-type goal struct{ least, most float64 }
-
-// add records a round of alsbot, and returns a function that does so for what stands beside it.
-func (f *figures) add(what string, u unit, ours float64) func(beside string, theirs float64, g goal) {
-	return func(beside string, theirs float64, g goal) {
-		i := slices.IndexFunc(f.rows, func(r *row) bool { return r.what == what && r.beside == beside })
-		if i < 0 {
-			i, f.rows = len(f.rows), append(f.rows, &row{what: what, beside: beside, unit: u, goal: g})
-		}
-		r := f.rows[i]
-		r.ours, r.theirs = append(r.ours, ours), append(r.theirs, theirs)
-	}
-}
-
-func (f *figures) table() string {
-	info, _ := os.ReadFile("/proc/cpuinfo") // what is unknown stays empty
-	_, cpu, _ := strings.Cut(regexp.MustCompile(`model name.*`).FindString(string(info)), ": ")
-	commit, _ := exec.Command("git", "describe", "--always", "--dirty").Output()
-	text := fmt.Sprintf("\n%s, commit `%s`, %d cores (%s), %s, loopback.\n\n", time.Now().Format("2 January 2006"),
-		strings.TrimSpace(string(commit)), runtime.NumCPU(), cmp.Or(cpu, runtime.GOARCH), runtime.Version())
-	if len(f.waits) > 0 {
-		text += waitTable(f.waits)
-	}
-	if len(f.rows) > 0 {
-		text += f.peerTable()
-	}
-	return text
-}
-
-func (f *figures) peerTable() string {
-	text := "| measured | alsbot | compared with | its figure | ratio | goal |\n|---|---|---|---|---|---|\n"
-	for i, r := range f.rows {
-		ours, theirs := median(r.ours), median(r.theirs)
-		first := r.what + " | " + r.unit(ours)
-		if i > 0 && f.rows[i-1].what == r.what {
-			first = "|"
-		}
-		text += fmt.Sprintf("| %s | %s | %s | %.2f | %s |\n", first, r.beside, r.unit(theirs), ours/theirs, r.goal.verdict(ours/theirs))
-	}
-	return text + "\n"
-}
-
-func (g goal) verdict(ratio float64) string {
-	switch {
-	case g.most > 0:
-		return fmt.Sprintf("≤ %.4g, %s", g.most, met(ratio <= g.most))
-	case g.least > 0:
-		return fmt.Sprintf("≥ %.4g, %s", g.least, met(ratio >= g.least))
-	}
-	return ""
-}
-
-func met(is bool) string { return map[bool]string{true: "met", false: "**missed**"}[is] }
 
 // build builds a program that is static and stripped, as alsbot is.
 func build(b *testing.B, pkg string) string {

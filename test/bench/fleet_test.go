@@ -11,8 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/crypto/ssh"
-
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 )
@@ -22,13 +20,12 @@ const (
 	fleetUser = "helion"
 )
 
-// fleet is many real sshd, each on a loopback address of its own, with a warm connection for OpenSSH and one for bare Go.
+// fleet is many real sshd, each on a loopback address of its own, with a warm connection for OpenSSH.
 type fleet struct {
 	realSSH
-	hosts   []string
-	port    string
-	config  string // of ssh
-	clients []*ssh.Client
+	hosts  []string
+	port   string
+	config string // of ssh
 }
 
 // oneCommandOnEach measures `uptime` on 50 nodes, from the command to the answer in Slack, beside the tools that people use for that.
@@ -54,8 +51,7 @@ func oneCommandOnEach(b *testing.B, f *figures) {
 	h.shows(scene.Prod, fmt.Sprintf("All %d nodes answered", fleetSize), 1)
 	hosts, atOnce := strings.Join(all.hosts, ","), fmt.Sprint(fleetSize)
 	for range rounds() {
-		beside := f.add("`uptime` on each of 50 real sshd, warm", seconds, timed(3, uptime))
-		beside("baseline", timed(3, func() { onEach(b, all.clients, "uptime") }), goal{})
+		beside := f.answers.add("`uptime` on each of 50 real sshd, warm", seconds, timed(3, uptime))
 		xargs := all.time(b, "xargs", "-P", atOnce, "-I", "HOST", "ssh", "-F", all.config, "HOST", "uptime")
 		beside("`ssh` with ControlMaster", xargs, goal{most: 1})
 		beside("pdsh", all.time(b, "pdsh", "-R", "ssh", "-f", atOnce, "-w", hosts, "uptime"), goal{most: 1})
@@ -77,7 +73,7 @@ func newFleet(b *testing.B) *fleet {
 		addr := net.JoinHostPort(host, all.port)
 		all.serve(b, addr, env...)
 		keepRunning(b, exec.Command("ssh", "-F", all.config, "-o", "ProxyCommand none", "-M", "-N", host), filepath.Join(all.dir, host+".sock"))
-		all.hosts, all.clients = append(all.hosts, host), append(all.clients, dial(b, addr, fleetUser, all.identity))
+		all.hosts = append(all.hosts, host)
 	}
 	return all
 }

@@ -51,6 +51,6 @@ func readOnGroup(b *testing.B, f *figures) {
 	for range rounds() {
 		_, all := read("status @all")
 		_, one := read("status @c0")
-		f.add("`status` on a group of 100 clusters", seconds, all)("the slowest of them alone", one, goal{most: 2})
+		f.answers.add("`status` on a group of 100 clusters", seconds, all)("the slowest of them alone", one, goal{most: 2})
 	}
 }

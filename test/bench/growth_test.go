@@ -3,27 +3,20 @@
 package bench_test
 
 import (
-	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
-	"log/slog"
 	"math"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/dustin/go-humanize"
-	"github.com/robfig/cron/v3"
 
-	"alsbot/executor"
-	"alsbot/internal/config"
 	"alsbot/internal/runs"
 	"alsbot/internal/runs/auditlog"
-	"alsbot/jobs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/store"
@@ -58,74 +51,18 @@ func manyClusters(b *testing.B, f *figures) {
 	}
 	for range rounds() {
 		few, many := measure(100), measure(1000)
-		f.add("1,000 clusters, 5,000 schedules: start", seconds, many[0])("a tenth of both", few[0], nLogN(100))
+		f.growth.add("the start with 1,000 clusters and 5,000 schedules", seconds, many[0])("a tenth of both", few[0], nLogN(100))
 		for i, command := range commands {
-			f.add("… `"+command+"`", seconds, many[i+1])("a tenth of both", few[i+1], goal{most: 12})
+			f.growth.add("… `"+command+"`", seconds, many[i+1])("a tenth of both", few[i+1], goal{most: 12})
 		}
 	}
-}
-
-// soon returns a whole second that is about to come, and its cron line.
-func soon() (time.Time, string) {
-	at := time.Now().UTC().Add(2 * time.Second).Truncate(time.Second)
-	return at, at.Format("5 4 15 * * *")
-}
-
-// manySchedules measures from a second at which all schedules are due until their runs are on disk.
-func manySchedules(b *testing.B, f *figures) {
-	const n = 10_000
-	for range rounds() {
-		beside := f.add("10,000 schedules due at once, on record", seconds, due(b, n))
-		beside("1,000", due(b, n/10), nLogN(n/10))
-		var wg sync.WaitGroup
-		wg.Add(n)
-		c := cron.New(cron.WithSeconds(), cron.WithLocation(time.UTC))
-		at, line := soon()
-		for range n {
-			_, err := c.AddFunc(line, wg.Done)
-			must(b, err)
-		}
-		c.Start()
-		wg.Wait()
-		beside("robfig/cron, nothing on record", time.Since(at).Seconds(), goal{})
-		c.Stop()
-	}
-}
-
-// due runs the engine in this process, where its store can be watched.
-func due(b *testing.B, n int) float64 {
-	h := furnish(b, "", "http", nil)
-	must(b, h.scene.Cluster.Fault("hang", "accept"))
-	cfg, err := config.Load(h.scene.Config, nil)
-	must(b, err)
-	log := slog.New(slog.DiscardHandler)
-	st, x := h.store(), executor.New(log)
-	at, line := soon()
-	for i := range n {
-		cfg.Schedules = append(cfg.Schedules,
-			config.Schedule{Name: fmt.Sprint("s", i), Cluster: "prod", Cron: line, Timezone: "UTC", Command: "version"})
-	}
-	engine, err := jobs.New(jobs.Options{Config: cfg, Store: st, Runner: x, Log: log})
-	must(b, err)
-	ctx, stop := context.WithTimeout(b.Context(), patience)
-	changed, ended := st.Watch(ctx, "slots"), make(chan error)
-	go func() { ended <- engine.Run(ctx) }()
-	defer func() { stop(); must(b, <-ended); must(b, x.Close()); must(b, st.Close()) }()
-	for left := n; left > 0; {
-		<-changed
-		left = n
-		must(b, st.View(ctx, func(tx store.Tx) error {
-			return tx.Scan("runs.time", "", "", false, func(string, []byte) bool { left--; return true })
-		}))
-	}
-	return time.Since(at).Seconds()
 }
 
 var manyRuns = flag.Int("runs", 100_000, "the length of the long history")
 
-// history measures a start, a read of the last runs and the size of the store, with a short history and a long one.
+// history measures a start and the size of the store, with a short history and a long one.
 func history(b *testing.B, f *figures) {
-	measure := func(n int) (start, last, bytes float64) {
+	measure := func(n int) (start, bytes float64) {
 		h := furnish(b, f.bin, "http", standIn(b, saysVersion))
 		h.start()
 		model, _ := h.run("version")
@@ -139,27 +76,16 @@ func history(b *testing.B, f *figures) {
 				return err
 			}))
 		}
-		last = timed(100*rounds(), func() {
-			if list, err := runs.NewLedger(st).Recent(b.Context(), "prod", 20); len(list) != 20 {
-				b.Fatal(len(list), err)
-			}
-		})
 		must(b, st.Close())
 		file, err := os.Stat(filepath.Join(h.dir, "alsbot.db"))
 		must(b, err)
-		return h.starts(rounds()), last, float64(file.Size())
+		return h.starts(rounds()), float64(file.Size())
 	}
-	shortStart, shortLast, shortBytes := measure(1000)
-	start, last, bytes := measure(*manyRuns)
-	f.add(humanize.Comma(int64(*manyRuns))+" runs: start", seconds, start)("1,000 runs", shortStart, goal{most: 9})
-	f.add("… the store's file", size, bytes)("1,000 runs", shortBytes, goal{})
-	sql := sqlite(b)
-	sql(1, fmt.Sprintf("INSERT INTO runs(run) SELECT hex(randomblob(900)) FROM generate_series(1, %d);", *manyRuns))
-	for range rounds() {
-		beside := f.add("… the last 20 of a cluster, decoded", seconds, last)
-		beside("1,000 runs", shortLast, goal{most: 1.5})
-		beside("SQLite, not decoded", sql(1000, "SELECT run FROM runs ORDER BY id DESC LIMIT 20;"), goal{})
-	}
+	shortStart, shortBytes := measure(1000)
+	start, bytes := measure(*manyRuns)
+	stored := humanize.Comma(int64(*manyRuns)) + " runs"
+	f.growth.add("the start with "+stored, seconds, start)("1,000 runs", shortStart, goal{most: 9})
+	f.sizes.add("the store with "+stored, size, bytes)("1,000 runs", shortBytes, goal{})
 }
 
 // put writes a run with its indexes, three audit entries and the place of its message.

@@ -73,17 +73,14 @@ func freeAddr(b *testing.B) string {
 	return l.Addr().String()
 }
 
-// peer returns a server that takes ADDRESS FILE SECRET as its last arguments.
-func peer(b *testing.B, argv ...string) *house {
+// boltJS returns a bot that is written with Slack's own framework.
+func boltJS(b *testing.B) *house {
 	b.Helper()
 	addr := freeAddr(b)
-	h := &house{b: b, admin: addr, slack: addr, argv: append(argv, addr, filepath.Join(b.TempDir(), "commands"), secret)}
+	argv := []string{"env", "NODE_PATH=../../bin/bolt/node_modules", "node", "testdata/bolt.js", addr, b.TempDir() + "/commands", secret}
+	h := &house{b: b, admin: addr, slack: addr, argv: argv}
 	b.Cleanup(h.stop)
 	return h
-}
-
-func boltJS(b *testing.B) *house {
-	return peer(b, "env", "NODE_PATH=../../bin/bolt/node_modules", "node", "testdata/bolt.js")
 }
 
 // start returns the time until the server was ready: alsbot is then connected

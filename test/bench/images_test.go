@@ -105,7 +105,7 @@ func downtimeOfAnUpdate(b *testing.B, f *figures) {
 			// Without systemd-run, Compose would be outside the host's cgroup, and would get more of a busy processor than alsbot's.
 			n.Run(`cd /srv/shop; systemd-run --wait --pipe --same-dir sh -ec 'docker compose pull; docker compose up -d' </dev/null`)
 		})
-		f.add("a service's downtime in `stacks update`", seconds, ours)("`docker compose up -d` by hand", byHand, goal{most: 1.2})
+		f.updates.add("a service's downtime in `stacks update`", seconds, ours)("`docker compose up -d` by hand", byHand, goal{most: 1.2})
 	}
 }
 
@@ -122,7 +122,7 @@ func undoOfACrashingImage(b *testing.B, f *figures) {
 	bot.Ends(id, runs.Failed)
 
 	visits := visitsUntil(b, n, "1")
-	beside := f.add("from an image that crashes after 20 s to the old one, with `os.on_failure: undo`", seconds,
+	beside := f.updates.add("from an image that crashes after 20 s to the old one, with `os.on_failure: undo`", seconds,
 		visits[len(visits)-1].at-visits[0].at)
 	beside("three minutes", 180, goal{most: 1})
 }
@@ -169,7 +169,7 @@ func statusOfManyStacks(b *testing.B, f *figures) {
 	for range rounds() {
 		tookFew, processorOfFew := status(small, few)
 		took, processor := status(large, many)
-		f.add("`stacks status` of 30 stacks with new images", seconds, took)("3 stacks", tookFew, tenfold)
-		f.add("… the host's processor time for it", seconds, processor)("3 stacks", processorOfFew, tenfold)
+		f.growth.add("`stacks status` of 30 stacks with new images", seconds, took)("3 stacks", tookFew, tenfold)
+		f.growth.add("… the host's processor time for it", seconds, processor)("3 stacks", processorOfFew, tenfold)
 	}
 }

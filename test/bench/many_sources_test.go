@@ -47,7 +47,7 @@ func backupOfManyStacks(b *testing.B, f *figures) {
 
 	n.Run(startTinyStacks, "6", "50")
 	for round := range rounds() {
-		beside := f.add("`backup` of 50 tiny stacks, the host's processor time", seconds, n.ProcessorSeconds(backupOf(bot, 50)))
+		beside := f.growth.add("`backup` of 50 tiny stacks, the host's processor time", seconds, n.ProcessorSeconds(backupOf(bot, 50)))
 		beside("5 stacks", few[round], tenfold)
 	}
 }
@@ -69,7 +69,8 @@ func backupOfManySources(b *testing.B, f *figures) {
 	few := n.CallsOfSudo(backupOf(bot, 3))
 
 	bot.Reconfigure(withSources(30))
-	f.add("`backup` of 30 sources, calls of sudo", count, float64(n.CallsOfSudo(backupOf(bot, 30))))("3 sources", float64(few), tenfold)
+	many := n.CallsOfSudo(backupOf(bot, 30))
+	f.growth.add("`backup` of 30 sources, calls of sudo", count, float64(many))("3 sources", float64(few), tenfold)
 }
 
 // snapshotWithPatterns sends 20,000 photos to restic, and leaves out their thumbnails with patterns that mean the same.
@@ -95,7 +96,7 @@ func snapshotWithPatterns(b *testing.B, f *figures) {
 	}
 	for range rounds() {
 		withPath := night("/srv/photos/*.thumb")
-		beside := f.add("20,000 photos to restic without `/srv/photos/*.thumb`, the host's processor time", seconds, withPath)
+		beside := f.growth.add("20,000 photos to restic without `/srv/photos/*.thumb`, the host's processor time", seconds, withPath)
 		beside("without `*.thumb`", night("*.thumb"), goal{most: 1.2})
 	}
 }

@@ -32,7 +32,7 @@ func listOfManyProblems(b *testing.B, f *figures) {
 	for range rounds() {
 		list, scrape := measure(1000)
 		shortList, _ := measure(100)
-		f.add("`problems` with 1,000 simulated hosts down, processor time", seconds, list)("100 hosts", shortList, goal{most: 12})
-		f.add("a scrape of the metrics of those hosts, processor time", seconds, scrape)("the limit", 1, goal{most: 1})
+		f.growth.add("`problems` with 1,000 simulated hosts down, processor time", seconds, list)("100 hosts", shortList, goal{most: 12})
+		f.growth.add("a scrape of the metrics of those hosts, processor time", seconds, scrape)("the limit", 1, goal{most: 1})
 	}
 }

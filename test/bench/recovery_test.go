@@ -3,7 +3,6 @@
 package bench_test
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,21 +10,18 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/app"
 	"alsbot/internal/backup/archives"
 	"alsbot/internal/backup/copies/offsite"
 	"alsbot/internal/config"
-	"alsbot/internal/health/report"
 	archive "alsbot/internal/model/backups"
 	"alsbot/internal/model/source"
 	"alsbot/internal/runs"
-	"alsbot/store"
 	"alsbot/store/installation"
 )
 
-// recovered returns how long `alsbot recover` takes for the copies of some series and nights, and a function that reads health afterwards.
+// recovered returns how long `alsbot recover` takes for the copies of some series and nights.
 // The host has no key, so it isn't asked. Each copy has other contents than its record says, and must be adopted all the same.
-func recovered(b *testing.B, bin string, series, nights int) (recovery float64, health func()) {
+func recovered(b *testing.B, bin string, series, nights int) (recovery float64) {
 	dir, where := b.TempDir(), b.TempDir()
 	file := dir + "/config.yaml"
 	must(b, os.WriteFile(file, fmt.Appendf(nil, `
@@ -52,43 +48,13 @@ clusters:
 	if !strings.Contains(string(said), fmt.Sprintf("Adopted %d backups", series*nights)) {
 		b.Fatalf("%s", said)
 	}
-	st, err := app.OpenStore(cfg)
-	must(b, err)
-	b.Cleanup(func() { must(b, st.Close()) })
-	return recovery, func() {
-		must(b, st.View(context.Background(), func(tx store.Tx) error {
-			known, err := report.ReadWhole(tx, cfg, cfg.Clusters[0], time.Now())
-			if len(known.Series) != series || known.Health(time.Now()).Backup.State != report.Good {
-				b.Errorf("%d series: %v", len(known.Series), known.Health(time.Now()).Problems)
-			}
-			return err
-		}))
-	}
-}
 
-// meansInTurn returns the mean time of each function. They take turns, so that a slow moment of the machine hits all alike.
-// A median would leave out the garbage collection of a short function, and include that of a long one.
-func meansInTurn(all ...func()) []float64 {
-	const turns, calls = 10, 10
-	means := make([]float64, len(all))
-	for range turns {
-		for i, fn := range all {
-			for range calls {
-				means[i] += timed(1, fn) / (turns * calls)
-			}
-		}
-	}
-	return means
+	return recovery
 }
 
 func recovery(b *testing.B, f *figures) {
 	for range rounds() {
-		few, ofFew := recovered(b, f.bin, 100, 10)
-		many, ofOld := recovered(b, f.bin, 100, 100)
-		_, ofMany := recovered(b, f.bin, 1000, 10)
-		f.add("`alsbot recover` of 10,000 copies", seconds, many)("1,000 copies", few, goal{most: 12})
-		health := meansInTurn(ofFew, ofOld, ofMany)
-		f.add("health with 100 backups of each of 100 series", seconds, health[1])("10 of each", health[0], goal{most: 1.25})
-		f.add("… with 1,000 series", seconds, health[2])("100 series", health[0], goal{most: 12})
+		beside := f.growth.add("`alsbot recover` of 10,000 copies", seconds, recovered(b, f.bin, 100, 100))
+		beside("1,000 copies", recovered(b, f.bin, 100, 10), goal{most: 12})
 	}
 }

@@ -26,5 +26,5 @@ func automaticRepair(b *testing.B, f *figures) {
 	down, err := strconv.ParseFloat(host.Run(`awk -v site="$1" "$2" /var/log/answers`, hostbed.Shop, program), 64)
 	must(b, err)
 	what := fmt.Sprintf("from the loss of a site to its return, with `os.on_failure: undo` and %d real updates", len(updates))
-	f.add(what, seconds, down)("five minutes", 300, goal{most: 1})
+	f.updates.add(what, seconds, down)("five minutes", 300, goal{most: 1})
 }

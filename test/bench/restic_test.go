@@ -45,11 +45,12 @@ func nightOfALargeTree(b *testing.B, f *figures) {
 		n.Run(fillTree, "100000", "100")
 		ours, theirs := bytesIn("/mnt/alsbot"), bytesIn("/mnt/hand")
 		took, memory := night()
-		f.add("a night of 2 GiB in 100,000 files with restic, 1 % changed", seconds, took)(
+		f.backups.add("a night of 2 GiB in 100,000 files with restic, 1 % changed", seconds, took)(
 			"1.2 times its commands by hand, and 5 s", 1.2*timed(1, func() { n.Run(byHand) })+5, goal{most: 1})
-		f.add("… the repository's growth", size, bytesIn("/mnt/alsbot")-ours)("restic by hand", bytesIn("/mnt/hand")-theirs, goal{most: 1.1})
-		f.add("… room on the host", size, bytesIn("/var/cache/restic")+bytesIn("/var/backups/alsbot"))(
+		f.sizes.add("the growth of restic's repository in a night", size, bytesIn("/mnt/alsbot")-ours)(
+			"restic by hand", bytesIn("/mnt/hand")-theirs, goal{most: 1.1})
+		f.sizes.add("… room on the host", size, bytesIn("/var/cache/restic")+bytesIn("/var/backups/alsbot"))(
 			"the cache of restic by hand", bytesIn("/root/.cache/restic"), goal{most: 1.05})
-		f.add("… the bot's memory with restic", size, memory)("the same with 100 files", small, goal{most: 1.05})
+		f.sizes.add("… memory during that backup", size, memory)("the same with 100 files", small, goal{most: 1.05})
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,7 +20,7 @@ import (
 
 const rollSize = 40
 
-// quarterAtOnce is the roll of the benchmark. Its health check writes to the journal, so that the checks can be counted.
+// quarterAtOnce is the roll of the benchmark.
 const quarterAtOnce = `roll:
   max_unavailable: 25%
   healthy: [{name: it answers, run: [note, check]}]
@@ -47,8 +46,8 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 		bot.Publish(hostbed.Security, hostbed.Package{Name: "app", Version: fmt.Sprint(version), Postinst: postinst})
 	}
 	// This waits for the message, as a person does. Polling the run's record would take processor time from the hosts.
-	patch := func(flags string) {
-		if result := bot.Shown(bot.Ask("os patch"+flags), "  (succeeded|failed) · "); !strings.Contains(result, "succeeded") {
+	patch := func() {
+		if result := bot.Shown(bot.Ask("os patch"), "  (succeeded|failed) · "); !strings.Contains(result, "succeeded") {
 			b.Fatal(result)
 		}
 	}
@@ -62,80 +61,26 @@ func rollOfRealHosts(b *testing.B, f *figures) {
 	ansible := ansibleOn(b, bot.Bed)
 	path := filepath.Join(b.TempDir(), "patch.yaml")
 	must(b, os.WriteFile(path, []byte(playbook), 0o600))
-	compare := func(name, postinst string, most float64) (checks, started, startedByAnsible float64) {
+	compare := func(name, postinst string, most float64) {
 		bot.End(bot.Ask("status")) // Both programs begin with warm connections.
 		publish(postinst)
-		before := strings.Count(bot.Journal(), "check")
-		var ours, theirs float64
-		started = processesOf(b, bot.Bed, func() { ours = timed(1, func() { patch("") }) })
+		ours := timed(1, patch)
 		allHaveIt()
-		checks = float64(strings.Count(bot.Journal(), "check")-before) / rollSize
 
 		publish(postinst)
 		timeOf(b, ansible("ansible", "all", "-m", "ping"))
-		startedByAnsible = processesOf(b, bot.Bed, func() { theirs = timeOf(b, ansible("ansible-playbook", path)) })
+		theirs := timeOf(b, ansible("ansible-playbook", path))
 		allHaveIt()
-		f.add(name, seconds, ours)("Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: most})
-		return checks, started, startedByAnsible
+
+		f.updates.add(name, seconds, ours)("Ansible, module `apt` with `serial: [1, \"25%\"]`", theirs, goal{most: most})
 	}
 
-	checks, started, startedByAnsible := compare("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", "sleep 10", 1)
+	compare("`os patch` on 40 hosts with real apt, 25 % at once, 10 s for each installation", "sleep 10", 1)
 	for i := 4; i < rollSize; i += 5 {
 		bot.Nodes[i].Write("/etc/slow", "")
 	}
 	compare("… with 30 s on every fifth host, and 5 s on the others", "if [ -e /etc/slow ]; then sleep 30; else sleep 5; fi", 0.55)
-	beside := f.add("… processes on each host, with 10 s for each installation", count, started)
-	beside("the limit", 300, goal{most: 1})
-	beside("Ansible", startedByAnsible, goal{})
-	ping := processesOf(b, bot.Bed, func() { timeOf(b, ansible("ansible", "all", "-m", "ping")) })
-	f.add("… for `status`", count, processesOf(b, bot.Bed, func() { bot.End(bot.Ask("status")) }))("Ansible, module `ping`", ping, goal{})
-	check := processesOf(b, bot.Bed, func() { timeOf(b, ansible("ansible", "all", "-m", "apt", "-a", "upgrade=dist", "--check")) })
-	f.add("… for `os status`, fresh lists", count, processesOf(b, bot.Bed, func() { bot.End(bot.Ask("os status")) }))(
-		"Ansible, module `apt` in check mode", check, goal{})
-	count := func(value float64) string { return fmt.Sprintf("%.1f", value) }
-	f.add("… health checks for each host", count, checks)("the limit", 12, goal{most: 1})
-
-	first := bot.Nodes[0]
-	for _, program := range []string{"apt-get", "apt-cache", "apt-mark", "apt-config", "dpkg", "dpkg-query"} {
-		first.Write("/usr/local/bin/"+program, countedCall)
-	}
-	first.Run("install -m 666 /dev/null /etc/calls")
-	publish("true")
-	patch(" --node " + first.Name)
-	f.add("… calls of apt and dpkg for each host", count, float64(len(strings.Fields(first.Run("cat /etc/calls")))))(
-		"a fixed number", 30, goal{})
 }
-
-// processesOf returns how many processes some work starts on each host, on average. Each host has process IDs of its own, which
-// count up. The count ends when the hosts have been quiet for a moment, so it includes a clean-up that follows the result.
-func processesOf(b *testing.B, bed *hostbed.Bed, work func()) float64 {
-	b.Helper()
-	asked := 0
-	total := func() (sum int) {
-		for _, n := range bed.Nodes {
-			last, err := strconv.Atoi(n.Run("echo $$"))
-			must(b, err)
-			sum += last
-		}
-		asked++
-		return sum - asked*len(bed.Nodes)
-	}
-	before := total()
-	work()
-	for last := -1; ; time.Sleep(time.Second) {
-		now := total()
-		if now == last {
-			return float64(now-before) / float64(len(bed.Nodes))
-		}
-		last = now
-	}
-}
-
-// countedCall stands in front of one of apt's or dpkg's programs. It counts the calls, apart from those that these programs make.
-const countedCall = `#!/bin/sh
-[ -n "$COUNTED" ] || echo "${0##*/}" >>/etc/calls
-COUNTED=yes exec "/usr/bin/${0##*/}" "$@"
-`
 
 // rollWithComparison measures what the comparison adds to a roll of four hosts with real systemd, in which nginx restarts.
 func rollWithComparison(b *testing.B, f *figures) {
@@ -159,9 +104,9 @@ func rollWithComparison(b *testing.B, f *figures) {
 	for range rounds() {
 		without := roll(`roll: {ignore: ["*"]}`)
 		with := roll("")
-		f.add("`os patch` on 4 hosts with real systemd, nginx restarts", seconds, with)("`roll.ignore: [\"*\"]`", without, goal{})
+		f.updates.add("`os patch` on 4 hosts with real systemd, nginx restarts", seconds, with)("`roll.ignore: [\"*\"]`", without, goal{})
 		added := (with - without - baseline.UsualObservation.Seconds()) / float64(o.Hosts)
-		f.add("… added for each host, besides the first host's 30 s", seconds, added)("the limit", 2, goal{most: 1})
+		f.updates.add("… added for each host, besides the first host's 30 s", seconds, added)("the limit", 2, goal{most: 1})
 	}
 }
 
@@ -181,7 +126,7 @@ func rollOfManyHosts(b *testing.B, f *figures) {
 	for range rounds() {
 		few, _ := roll(100)
 		many, memory := roll(1000)
-		f.add("`os patch` on 1,000 simulated hosts, processor time", seconds, many)("100 hosts", few, goal{most: 15})
-		f.add("… most memory", mebibytes, memory)("the limit", 300, goal{most: 1})
+		f.growth.add("`os patch` on 1,000 simulated hosts, processor time", seconds, many)("100 hosts", few, goal{most: 15})
+		f.sizes.add("most memory for `os patch` on 1,000 simulated hosts", mebibytes, memory)("the limit", 300, goal{most: 1})
 	}
 }

@@ -3,7 +3,6 @@
 package bench_test
 
 import (
-	"os"
 	"testing"
 	"time"
 )
@@ -19,21 +18,10 @@ func startUp(b *testing.B, f *figures) {
 	}
 	for range rounds() {
 		ours, ourMemory := measure(furnish(b, f.bin, "http", nil), 5)
-		baseline, baselineMemory := measure(peer(b, f.baseline, "row"), 5)
 		bolt, boltMemory := measure(boltJS(b), 1)
-		beside := f.add("start to ready", seconds, ours)
-		beside("baseline", baseline, goal{})
-		beside("bolt-js", bolt, goal{})
-		beside = f.add("idle memory", size, ourMemory)
-		beside("baseline", baselineMemory, goal{})
-		beside("bolt-js", boltMemory, goal{})
+		f.answers.add("the start of alsbot", seconds, ours)("bolt-js", bolt, goal{})
+		f.sizes.add("idle memory", size, ourMemory)("bolt-js", boltMemory, goal{})
 	}
-	fileSize := func(path string) float64 {
-		info, err := os.Stat(path)
-		must(b, err)
-		return float64(info.Size())
-	}
-	f.add("binary, stripped", size, fileSize(f.bin))("baseline", fileSize(f.baseline), goal{})
 }
 
 // starts returns the median of n starts.

@@ -67,7 +67,7 @@ func keepAndUndo(b *testing.B, f *figures) {
 		b.Fatalf("%d of %d packages were kept:\n%s", kept, len(replaced), report)
 	}
 	installing, _ := processorTime(apt.InstallCommand(apt.Install, packages))
-	f.add(fmt.Sprintf("keeping the old versions of %d real packages, processor time", len(replaced)), seconds, keeping-idle)(
+	f.updates.add(fmt.Sprintf("keeping the old versions of %d real packages, processor time", len(replaced)), seconds, keeping-idle)(
 		"their installation", installing, goal{most: 0.4})
 
 	// This waits for the message, as a person does. Polling the run's record would take processor time from the host.
@@ -94,6 +94,6 @@ func keepAndUndo(b *testing.B, f *figures) {
 	}
 	const beside = "the `os patch` that it takes back"
 	what := fmt.Sprintf("`os undo` of %d of them, the host's processor time", len(replaced)-len(left))
-	f.add(what, seconds, undoProcessor)(beside, patchProcessor, goal{most: 1.2})
-	f.add("… from the command to the result", seconds, undo)(beside, patch, goal{most: 1.2})
+	f.updates.add(what, seconds, undoProcessor)(beside, patchProcessor, goal{most: 1.2})
+	f.updates.add("… from the command to the result", seconds, undo)(beside, patch, goal{most: 1.2})
 }

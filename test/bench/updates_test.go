@@ -43,7 +43,7 @@ func updatesOfEach(b *testing.B, f *figures) {
 	}
 	ansible("update_cache=true")
 	for range rounds() {
-		beside := f.add("`os status` on 50 hosts with real apt, fresh lists", seconds, status("os status", fleetSize))
+		beside := f.updates.add("`os status` on 50 hosts with real apt, fresh lists", seconds, status("os status", fleetSize))
 		beside("one host", status("os status --node web1", 1), goal{})
 		beside("Ansible, module `apt` in check mode", ansible("upgrade=dist", "--check"), goal{most: 1})
 	}
@@ -52,7 +52,7 @@ func updatesOfEach(b *testing.B, f *figures) {
 		n.Write("/usr/bin/apt-get", "#!/bin/sh\nsleep 2\nexec apt-get.quick \"$@\"\n")
 	}
 	for range rounds() {
-		beside := f.add("… if each call of apt-get takes 2 s more", seconds, status("os status", fleetSize))
+		beside := f.updates.add("… if each call of apt-get takes 2 s more", seconds, status("os status", fleetSize))
 		beside("one host", status("os status --node web1", 1), goal{most: 2})
 	}
 }

@@ -160,7 +160,7 @@ func (p *person) bareCalls() {
 	}
 	began := time.Now()
 	onEach(p.b, clients, `exec "$SHELL" -l -c 'kato version'`)
-	p.note("baseline: one bare call of kato on every node", waitGoal{}, began, time.Now())
+	p.note("for comparison: one bare call of kato on every node", waitGoal{}, began, time.Now())
 }
 
 func (p *person) export() {
@@ -172,6 +172,10 @@ func (p *person) export() {
 }
 
 func waitTable(all []wait) string {
+	if len(all) == 0 {
+		return ""
+	}
+
 	text := fmt.Sprintf("| what a person waits for | %d nodes | %d nodes | ratio |", few, many)
 	text += " kato calls in a row | round trips in a row | goal |\n|---|---|---|---|---|---|---|\n"
 	for _, w := range all {
@@ -184,7 +188,7 @@ func waitTable(all []wait) string {
 		a, z := small.cells(), big.cells()
 		text += fmt.Sprintf("| %s | %s | %s | %s | %s, %s | %s, %s | %s |\n", w.what, a[0], z[0], ratio, a[1], z[1], a[2], z[2], verdict)
 	}
-	return text + "\n"
+	return text
 }
 
 // cells returns the time, the calls and the round trips, or dashes if they weren't measured.

@@ -29,6 +29,7 @@ func idleWeeks(b *testing.B, f *figures) {
 	}
 	_, first := day(1)
 	growth, fifth := day(5)
-	f.add("a day of four idle simulated hosts in the fifth week, processor time", seconds, fifth)("the first week", first, goal{most: 1.3})
-	f.add("… growth of the store", size, growth)("bound", 300<<10, goal{most: 1})
+	beside := f.growth.add("a day of four idle simulated hosts in the fifth week, processor time", seconds, fifth)
+	beside("the first week", first, goal{most: 1.3})
+	f.sizes.add("the store's growth in a day of four idle hosts", size, growth)("the limit", 300<<10, goal{most: 1})
 }
