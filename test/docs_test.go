@@ -49,7 +49,7 @@ func TestPathsForDevelopersExist(t *testing.T) {
 	path := regexp.MustCompile("(?:`|\\./)((?:app|bot|cmd|executor|internal|jobs|scripts|sim|store|test)/[\\w/.-]*\\w)[` ]")
 	ofTheExample := []string{"internal/ops/status/linux.go", "test/testdata/linux.txtar"}
 
-	for _, page := range []string{"ARCHITECTURE.md", "CONTRIBUTING.md"} {
+	for _, page := range []string{"ARCHITECTURE.md", "CONTRIBUTING.md", "test/README.md"} {
 		named := path.FindAllStringSubmatch(read(t, page), -1)
 		if len(named) == 0 {
 			t.Errorf("%s names no path", page)

@@ -11,7 +11,7 @@ import (
 )
 
 // runnable matches a fenced block after a comment that says what a test does with
-// it; see CONTRIBUTING.md.
+// it; see test/README.md.
 var runnable = regexp.MustCompile("(?ms)^ *<!-- (run|file \\S+) -->\n( *)```[a-z]*\n(.*?)^ *```$")
 
 // The first script of whoever contributes runs as CONTRIBUTING.md prints it.

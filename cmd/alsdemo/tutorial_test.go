@@ -32,7 +32,7 @@ const tutorialPage = "../../docs/tutorial.md"
 var stepLimit = flag.Duration("step-limit", 2*time.Minute, "how long one step of the tutorial may take")
 
 // The test follows docs/tutorial.md in the real demo, and checks every output that the page shows.
-// CONTRIBUTING.md explains how the page marks its steps.
+// test/README.md explains how the page marks its steps.
 func TestTutorial(t *testing.T) {
 	sweep.Slow(t)
 	page, err := os.ReadFile(tutorialPage)
@@ -124,7 +124,7 @@ func (r *reader) follow(s step) error {
 	}[s.kind]
 	switch {
 	case !ok:
-		return errors.New("this code block needs one of the comments that CONTRIBUTING.md lists")
+		return errors.New("this code block needs one of the comments that test/README.md lists")
 	case r.question != nil && s.kind != "confirm with":
 		return fmt.Errorf("the page doesn't say that the button %s needs a confirmation", r.question.button)
 	}

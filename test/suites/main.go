@@ -5,7 +5,7 @@
 //	suites release [SUITE…]    Like nightly, but it records each result, and runs only what hasn't passed with this code.
 //	suites status              Only the table of release.
 //
-// CONTRIBUTING.md describes the suites.
+// test/README.md describes the suites.
 package main
 
 import (

@@ -48,8 +48,8 @@ func TestTheWorkflowAndTheManualHaveEachSuite(t *testing.T) {
 	var names []string
 	for _, s := range suites(ourPackages(t), true) {
 		names = append(names, s.name)
-		if !strings.Contains(read(t, "CONTRIBUTING.md"), "\n| `"+s.name+"` |") {
-			t.Errorf("CONTRIBUTING.md has no row for the suite %s", s.name)
+		if !strings.Contains(read(t, "test/README.md"), "\n| `"+s.name+"` |") {
+			t.Errorf("test/README.md has no row for the suite %s", s.name)
 		}
 	}
 	if want := "suite: [" + strings.Join(names, ", ") + "]"; !strings.Contains(read(t, ".github/workflows/nightly.yml"), want) {
@@ -99,10 +99,10 @@ func TestNoMainStoryIsLeftForTheNight(t *testing.T) {
 			sources.WriteString(read(t, path.Join(dir, file)))
 		}
 	}
-	table := regexp.MustCompile(`(?s)its main story in CI.*?\n\n`).FindString(read(t, "CONTRIBUTING.md"))
+	table := regexp.MustCompile(`(?s)its main story in CI.*?\n\n`).FindString(read(t, "test/README.md"))
 	stories := regexp.MustCompile(`Test\w+|\w+\.txtar`).FindAllString(table, -1)
 	if len(stories) == 0 {
-		t.Fatal("CONTRIBUTING.md names no main story")
+		t.Fatal("test/README.md names no main story")
 	}
 	for _, story := range stories {
 		_, text, _ := strings.Cut(sources.String(), "\nfunc "+story+"(")

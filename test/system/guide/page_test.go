@@ -1,7 +1,7 @@
 //go:build full
 
 // Package guide follows the README and the chapters of the guide as a reader would, and checks every output that they show.
-// CONTRIBUTING.md explains how a page marks its steps.
+// test/README.md explains how a page marks its steps.
 package guide
 
 import (
