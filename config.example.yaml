@@ -166,7 +166,7 @@ clusters:
       # the duration is under half or over double the usual value. Default: 0.5.
       band: 0.5
 
-    # `os patch`, `os reboot`, `restart` on plain hosts and procedures with `roll: true` are rolls:
+    # Updates, undos, reboots, `restart` on plain hosts and procedures with `roll: true` are rolls:
     # they work on one host, or on a few hosts, at a time. The steps below have the keys of a
     # procedure's steps. docs/reference/rolls.md explains their `on`, `for`, {NODE} and {ADDRESS}.
     # Default: no steps.
@@ -217,7 +217,7 @@ clusters:
     # `access`. Default: the top-level lists.
     access: {}              # e.g. {operator: [U123]}
     # Who sees the answer to a command that only reads, such as `status`. private: only the person
-    # who asked. channel: everyone in the channel. Default: private.
+    # who asked. channel: everyone in the channel, except for `backups find`. Default: private.
     reads: private
     # Several keys, which alsbot tries in the same order as ssh. Default: none.
     # See docs/reference/ssh.md.
@@ -348,7 +348,7 @@ slack:
 # full member of your workspace. Guests, bots and people from other organizations never get access.
 # Default: nobody has access. See docs/reference/slack.md.
 access:
-  viewer: ["*"]             # can run commands that only read
+  viewer: ["*"]             # can run commands that only read, except logs, backups find and report
   operator: [S0OPS, U123]   # can read, and request changes
   approver: [S0LEADS]       # can read, and approve or reject requests
 

@@ -68,7 +68,8 @@ func (c *cli) changes() *cobra.Command {
 	cmd.Flags().StringVar(&since, "since", "", `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`)
 	cmd.Flags().StringVar(&until, "until", "", "the end of the period; a date includes that whole day")
 	cmd.Flags().BoolVar(&all, "all", false, "also list the routine backups that have succeeded")
-	cmd.Flags().BoolVar(&byHost, "hosts", false, "list each package that os patch has installed on each host, with its CVEs and its age")
+	cmd.Flags().BoolVar(&byHost, "hosts", false,
+		"list each package and image that alsbot has installed on each host, with a package's CVEs and age")
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV for a spreadsheet")
 	for _, flag := range []string{"since", "until"} { // Registering fails only for an unknown flag.
 		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(periods, cobra.ShellCompDirectiveNoFileComp))

@@ -29,7 +29,7 @@ var changesCommand = definition{reply: call.orderChanges, effect: model.Read, ta
 		{Name: changes.FlagSince, Kind: model.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
 		{Name: changes.FlagUntil, Kind: model.KindTime, Help: "the end of the period; a date includes that whole day"},
 		{Name: changes.FlagAll, Help: "also list the routine backups that have succeeded"},
-		{Name: changes.FlagHosts, Help: "list each package that `os patch` has installed on each host, with its CVEs and its age"},
+		{Name: changes.FlagHosts, Help: "list each package and image that alsbot has installed on each host, with a package's CVEs and age"},
 	},
 }}
 
