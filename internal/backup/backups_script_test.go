@@ -363,6 +363,12 @@ func TestBackupsFetchStops(t *testing.T) {
 	if len(v.Archives) != 1 || v.Archives[0].Copies[0].Point != "/var" {
 		t.Errorf("it doesn't know that the copy is on a mount: %+v", v)
 	}
+
+	// A run that was cancelled has no result for its later steps.
+	v = op.Judge(model.Request{Operation: op.Name, Args: []string{"abc"}}, c, plan, nil)
+	if v.Outcome != model.Failed || !strings.Contains(v.Summary, "before this copy began") {
+		t.Errorf("a copy that hasn't begun has the verdict %+v", v)
+	}
 }
 
 func fetchPlan(t *testing.T, c model.Cluster) (model.Plan, error) {

@@ -362,7 +362,10 @@ func fetchedCopy(c model.Cluster, archive backups.Archive, save model.Save, resu
 	newCopy backups.Copy, why string, next model.Advice) {
 	seen := model.KeyValues(result.Output)
 	isSaved := seen["state"] == "saved" && seen["sha256"] == archive.SHA256
+	wasStarted := result.Key != ""
 	switch {
+	case !wasStarted:
+		return backups.Copy{}, "the run ended before this copy began", CopyAgain(c.Command("backups", "fetch", archive.Run))
 	// The step has no exit status, for example because the node was unreachable.
 	case result.Trouble != "":
 		reason, _ := failure.Why(result, failure.CleanExit)
