@@ -162,9 +162,22 @@ func TestWhichServicesAreGone(t *testing.T) {
 func FuzzRead(f *testing.F) {
 	f.Add(answer(enabled, "host:programs\nruns shop.service nginx\nstatus 1\nsaid nginx: [emerg] no\nowner nginx: /usr/sbin/nginx"))
 	f.Add(answer(enabled+"Id=$(reboot).service", "host:crypttab\nvault none"))
+	f.Add(answer(enabled+"NRestarts=3", "host:boot\nb1\nhost:exits\nshop.service crashed\nhost:disks\n/dev/sda1 1000 900 100 90% /\n"+
+		"host:ports\nLISTEN 0 511 10.0.0.5:80 0.0.0.0:* users:((\"nginx\",pid=7,fd=6))\nhost:forwarding\nnet.ipv4.ip_forward 1\n"+
+		"host:addresses\n2: eth0 inet 10.0.0.5/24 scope global eth0\nhost:owners\nscripts shop.service shop\n"+
+		"host:sites\nsite a.example,a.example,127.0.0.1,80 502\nrepeats a.example,a.example,127.0.0.1,80 200 502\n"+
+		"behind a.example 8000\ntargets 8000\nend"))
+	f.Add(answer(enabled+"Id=docker.service", "host:containers\n"+
+		`{"Name":"/db","PID":812,"Status":"running","Started":"1970-01-01T00:00:01Z","Policy":"always"}`+"\nnow 1000\nstatus 0\n"+
+		"host:bind-mounts\nhost 8:1 - / /\n812 0:60 - / /\n812 8:1 - /srv/my\\040db /data"))
 	f.Fuzz(func(t *testing.T, output []byte) {
 		l := Read(output)
-		names := Take(l, usual).Names()
+		services := l.Services()
+		if l.Unread != "" && len(services.Running) > 0 {
+			t.Errorf("%q run, although %s", services.Running, l.Unread)
+		}
+
+		names := slices.Concat(Take(l, usual).Names(), services.Running, services.Starting, services.Failed, services.Gone)
 		for _, h := range l.RestartRisks(usual) {
 			names = slices.Concat(names, h.Units, h.Packages)
 		}
