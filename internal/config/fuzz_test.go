@@ -28,6 +28,9 @@ func FuzzLoad(f *testing.F) {
 	f.Add("---\n...\n---\n", "ACCESS__VIEWER__0=*")
 	f.Add("schedules: [{cron: 'TZ=0', timezone: ''}]", "SCHEDULES__0__CRON=TZ=")
 	f.Add("store: {keep_runs: 99999999999999d}", "STORE__KEEP_RUNS=65535d2562047h")
+	f.Add("clusters:\n- name: web\n  hosts: [web1]\n  stacks: {exclude: ['shop/*']}\n  backup:\n    fetch: /srv/copies\n"+
+		"    restic: {repository: 'rest:https://ann:pw@nas/{HOST}', password: a b c d e f, env: {A_KEY: x}}\n"+
+		"    sources: [{compose: all}, {paths: [/srv], incremental: true}]\n", "CLUSTERS__0__BACKUP__RESTIC__REPOSITORY=/mnt/{X}")
 	path := filepath.Join(f.TempDir(), "c.yaml")
 	f.Fuzz(func(t *testing.T, text, variable string) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

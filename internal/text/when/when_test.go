@@ -110,3 +110,23 @@ func FuzzStart(f *testing.F) {
 		}
 	})
 }
+
+// FuzzFrom checks that a time of --before is never in the future, and means the same when it is written in full.
+func FuzzFrom(f *testing.F) {
+	for _, seed := range []string{"today", "Mon 14:00", "7 days ago", "last quarter", "November", "2026-10-25 02:30 CET", "9999w ago"} {
+		f.Add(seed)
+	}
+
+	now := friday(f, 17)
+	f.Fuzz(func(t *testing.T, text string) {
+		at, err := when.From(text, now)
+		if err != nil || at.Year() < 2000 { // No backup is that old, so no command gets such a time in full.
+			return
+		}
+
+		again, err := when.From(when.Full(at.In(now.Location())), now)
+		if at.After(now) || err != nil || !again.Equal(at) {
+			t.Errorf("%q is %s, and that is %s: %v", text, at, again, err)
+		}
+	})
+}
