@@ -16,6 +16,8 @@ func FuzzMask(f *testing.F) {
 	f.Add("\x1b[1mstripeKey\x1b[0m => \"", "\"\r\n\t\u202e")
 	f.Add("-----BEGIN OPENSSH PRIVATE KEY-----\n", "\n-----END OPENSSH PRIVATE KEY-----")
 	f.Add(`{"db_password": "a\"b", "primary_key": 1, `, "PASSWORD_FILE=/run/x \xff")
+	f.Add("\x1b]8;;https://example.com/?t=", "\x1b\\a link\x1b]8;;\x1b\\")
+	f.Add("\x1b[", "")
 
 	const unknownSecret = "Zq7hunter2Zq7"
 	cleaner := mask.NewCleaner(secret)

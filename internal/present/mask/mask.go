@@ -39,6 +39,9 @@ func (c Cleaner) maskPart(multiline *multilineSecrets, s string) string {
 	if masked := c.secrets.mask(multiline, plain); masked != plain {
 		return masked
 	}
+	if plain != s { // A control sequence may contain a secret, as the address of a link does.
+		return c.secrets.maskKnown(s)
+	}
 	return s
 }
 
