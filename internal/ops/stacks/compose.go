@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/model/source"
 	"alsbot/internal/nodescript"
 	"alsbot/internal/planning/failure"
+	"alsbot/internal/text/printed"
 	"alsbot/internal/text/prose"
 	"alsbot/internal/text/shell"
 )
@@ -135,7 +136,7 @@ func (s *stack) unusable() reason {
 
 		tag := tagOf(ctr.image)
 		if other, isKnown := imageOf[tag]; isKnown && other != ctr.imageID {
-			return reason{"its containers run different images of " + tag,
+			return reason{"its containers run different images of " + printed.Printable(tag, maxTagBytes),
 				model.Advise("Bring them to one image with %s in its folder.", model.Typed("docker compose up -d"))}
 		}
 		imageOf[tag] = ctr.imageID

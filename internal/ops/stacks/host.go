@@ -223,7 +223,6 @@ func (s *stack) readService(name string, containers []container) *service {
 	img := s.host.images[first.imageID]
 	tag := tagOf(first.image)
 
-	const maxTagBytes = 400
 	svc := &service{Stack: s.Name, Service: name, Tag: printed.Printable(tag, maxTagBytes), State: machine.ImageUnasked,
 		Digests: s.host.digestsOf(first.imageID, tag), Version: img.version(tag), Created: img.created, RunningSince: first.created}
 

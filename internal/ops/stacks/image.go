@@ -105,12 +105,13 @@ func (img image) digestsIn(tag string) (digests []string) {
 	return digests
 }
 
+// maxVersionBytes limits a version that people see.
+const maxVersionBytes = 40
+
 // version returns what an image says of its version, or "". The variable with the image's own name comes before the label, which many
 // images only inherit from their base.
 func (img image) version(tag string) string {
 	name := strings.ToUpper(strings.ReplaceAll(path.Base(repositoryOf(tag)), "-", "_"))
-
-	const maxVersionBytes = 40
 	return printed.Printable(cmp.Or(img.variables[name+"_VERSION"], img.variables["PG_VERSION"], img.label), maxVersionBytes)
 }
 
@@ -144,7 +145,7 @@ func (img image) database() string {
 
 	for _, product := range [][2]string{{"PG_MAJOR", "PostgreSQL"}, {"MYSQL_MAJOR", "MySQL"}, {"MONGO_MAJOR", "MongoDB"}} {
 		if major := img.variables[product[0]]; major != "" {
-			return product[1] + " " + major
+			return product[1] + " " + printed.Printable(major, maxVersionBytes)
 		}
 	}
 	return ""

@@ -47,6 +47,7 @@ func FuzzListing(f *testing.F) {
 		"2026-11-03T10:00:00Z 2026-11-03T10:00:01Z\n"
 	f.Add(listing + "listed=yes\n")
 	f.Add(listing + "member=/shop-db-2 shop db2  postgres:17 i2 running\nsnapshotter=yes\nlisted=yes\n")
+	f.Add(listing + "member=/a shop a  a%0Ab i1 running\nmember=/b shop b  a%0Ab i2 running\nsnapshotter=yes\nlisted=yes\n")
 	f.Add(listing)
 	f.Add("docker=off\nlisted=yes\n")
 
@@ -112,6 +113,7 @@ func FuzzPullAndComparison(f *testing.F) {
 	pulled := "pulled=" + oldDigest + " i1\npulled=" + newDigest + " i2\n" + imageLine("i1", "17", oldDigest)
 	f.Add(pulled+imageLine("i2", "17", newDigest), "runs=db running i1\nfingerprint=4711\n", uint8(0))
 	f.Add(pulled+imageLine("i2", "18", newDigest), "differs=db unnoticed\nhas=db volumes_from\nfingerprint=4711\n", uint8(0))
+	f.Add(pulled+imageLine("i2", "18%0A%1B", newDigest), "runs=db exited i3\n", uint8(0))
 	f.Add("failed=postgres:17 500 no%20space%20left%20on%20device\n", "refused=1\n", uint8(1))
 	f.Add("space=/var/lib/docker\n", "", uint8(1))
 

@@ -18,6 +18,9 @@ var (
 	hubPrefix   = regexp.MustCompile(`^((index\.|registry-1\.)?docker\.io/)?(library/)?`)
 )
 
+// maxTagBytes limits a tag that people see.
+const maxTagBytes = 400
+
 // isPinned reports whether the `image` of a service names one image for good.
 func isPinned(image string) bool {
 	return strings.Contains(image, "@") || imageIDForm.MatchString(image)
