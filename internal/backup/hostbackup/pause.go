@@ -103,7 +103,7 @@ func readOverruns(res model.Result) map[string]time.Duration {
 		}
 
 		name, milliseconds, _ := strings.Cut(value, " ")
-		took := time.Duration(min(prose.ParseBytes(milliseconds), maxMilliseconds)) * time.Millisecond
+		took := time.Duration(min(max(prose.ParseBytes(milliseconds), 0), maxMilliseconds)) * time.Millisecond
 		overruns[name] = (took + took/2).Truncate(time.Second) + time.Second
 	}
 	return overruns

@@ -131,6 +131,7 @@ func FuzzNotesAndLayout(f *testing.F) {
 		"parent=/srv 0:0 755 root:root\nuser=33 www-data\nlisted=empty 1\noverrun=shop-db-1 4500\n")
 	f.Add("note=link /srv/a -> /mnt/a\nnote=torn /srv/a.db\nmore=torn 4\nnote=new-kind x\nlive=mariadb container:shop-db-1 /srv/db\n")
 	f.Add("spot=/srv/a empty / 2f 0 0\nsize=/srv/a 0 0 12-1790000000\nfree=2f 9000\nstopped=shop-db-1\ndockerroot=/var/lib/docker\n")
+	f.Add("overrun=shop-db-1 -4500\n")
 
 	work := model.SeriesWork{Part: source.Part{Kind: source.Paths, Paths: []string{"/srv"}}}
 	f.Fuzz(func(t *testing.T, output string) {
