@@ -29,7 +29,7 @@ func addNote(notes *source.Notes, line string) {
 	case "note":
 		notes.Add(source.NoteKind(kind), subject)
 	case "more":
-		notes.AddUnlisted(source.NoteKind(kind), int(prose.ParseBytes(subject)))
+		notes.AddUnlisted(source.NoteKind(kind), int(max(prose.ParseBytes(subject), 0)))
 	}
 }
 

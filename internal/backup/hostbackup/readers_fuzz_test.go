@@ -132,6 +132,7 @@ func FuzzNotesAndLayout(f *testing.F) {
 	f.Add("note=link /srv/a -> /mnt/a\nnote=torn /srv/a.db\nmore=torn 4\nnote=new-kind x\nlive=mariadb container:shop-db-1 /srv/db\n")
 	f.Add("spot=/srv/a empty / 2f 0 0\nsize=/srv/a 0 0 12-1790000000\nfree=2f 9000\nstopped=shop-db-1\ndockerroot=/var/lib/docker\n")
 	f.Add("overrun=shop-db-1 -4500\n")
+	f.Add("note=torn /srv/a.db\nmore=torn -4\n")
 
 	work := model.SeriesWork{Part: source.Part{Kind: source.Paths, Paths: []string{"/srv"}}}
 	f.Fuzz(func(t *testing.T, output string) {
