@@ -82,15 +82,15 @@ func TestAChangeRepeatsOnlyTheJobsThatReadIt(t *testing.T) {
 	p.git("add", ".")
 	p.check("", nil, "2 of 2")
 	for file, jobs := range map[string]string{
-		"bin/alsbot":             "",
-		"docs/other.md":          "quick",
-		"docs/reference/metrics.md":        "quick app",
-		"app/app_test.go":        "quick app",
-		"test/real/testdata/new": "quick real",
-		"test/bed/boot.sh":       "quick real",
-		"app/embedded.md":        "quick app real",
-		"app/app.go":             "quick app real",
-		"go.mod":                 "quick app real",
+		"bin/alsbot":                "",
+		"docs/other.md":             "quick",
+		"docs/reference/metrics.md": "quick app",
+		"app/app_test.go":           "quick app",
+		"test/real/testdata/new":    "quick real",
+		"test/bed/boot.sh":          "quick real",
+		"app/embedded.md":           "quick app real",
+		"app/app.go":                "quick app real",
+		"go.mod":                    "quick app real",
 	} {
 		t.Log(file)
 		p.add(file, "// changed")

@@ -13,7 +13,10 @@ import (
 	"alsbot/test/system/hostbed"
 )
 
-const wikiTag = "wiki:2"
+const (
+	wikiTag   = "wiki:2"
+	wikiStack = "services:\n  app: {image: %q, restart: always, volumes: [data:/data]}\nvolumes: {data: {}}\n"
+)
 
 // wikiTeam is a team whose staging host and production host run the stack wiki, with an image from a registry of the test.
 type wikiTeam struct {
@@ -33,8 +36,7 @@ func newWikiTeam(t *testing.T) *wikiTeam {
 	m.aliases = map[string]string{m.registry.Address: "registry.example.com"}
 	m.registry.Publish(wikiTag, hostbed.Image{Version: "2.3"})
 
-	compose := fmt.Sprintf("services:\n  app: {image: %q, restart: always, volumes: [data:/data]}\nvolumes: {data: {}}\n",
-		m.registry.Name(wikiTag))
+	compose := fmt.Sprintf(wikiStack, m.registry.Name(wikiTag))
 	for _, name := range []string{"stage1", "web1"} {
 		m.server(name).AddComposeProgram("2.26")
 		m.wiki = m.server(name).StartStack("root", "wiki", compose)

@@ -214,17 +214,23 @@ func (m *team) furnishMachine(deb string, names []string) {
 	m.machine.Install(needed)
 	key, err := os.ReadFile(m.IdentityFile)
 	m.must(err)
-	file, err := os.Open(deb)
-	m.must(err)
-	defer func() { _ = file.Close() }()
-	upload := m.machine.Command("sh", "-c", "cat >/var/tmp/alsbot.deb")
-	upload.Stdin = file
-	m.must(upload.Run())
+	m.upload(deb, "/var/tmp/alsbot.deb")
 	m.machine.Run(`useradd --create-home --shell /bin/bash ann; echo 'ann ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ann
 		mkdir /mnt/nas /home/ann/.ssh; cd /home/ann; mv /var/tmp/alsbot.deb "$1"
 		echo "$2" >.ssh/id_ed25519; echo "User $3" >.ssh/config; [ -z "$4" ] || ssh-keyscan -t ed25519 $4 >.ssh/known_hosts
 		chown -R ann: .; chmod -R go= .ssh`, filepath.Base(deb), string(key), hostbed.User, strings.Join(names, " "))
 	m.machine.Run(`ln -sf "/usr/share/zoneinfo/$1" /etc/localtime; mount -t tmpfs -o mode=755 nas:/backups /mnt/nas`, zoneOfDay)
+}
+
+// upload copies a file to the alsbot host.
+func (m *team) upload(from, to string) {
+	file, err := os.Open(from)
+	m.must(err)
+	defer func() { _ = file.Close() }()
+
+	cmd := m.machine.Command("sh", "-c", `cat >"$1"`, "sh", to)
+	cmd.Stdin = file
+	m.must(cmd.Run())
 }
 
 // zoneOfDay is the zone of the alsbot host. It is between 10:00 and 18:00 there, so no schedule of setup comes during the test.
