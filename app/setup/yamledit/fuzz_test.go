@@ -12,6 +12,7 @@ func FuzzEdits(f *testing.F) {
 	f.Add("a: {b: [é, \"]\"]}\r\n", "a, b: #c")
 	f.Add("---\na:\n- |\n  # text\n\n- b: 'x'\n", "x")
 	f.Add("c: &c {b: [x]}\na:\n  <<: *c\n", "null")
+	f.Add("&8:c:", "x")
 	f.Add("a: !!map\n  ? b\n  : >-\n    x\n", "/srv/ü [1]\n")
 
 	f.Fuzz(func(t *testing.T, text, value string) {

@@ -169,7 +169,7 @@ func (l *layout) end(n *yaml.Node) int {
 	}
 
 	at := l.opening(n)
-	hasBrackets := l.syntax[at] == '[' || l.syntax[at] == '{' // In [a: b], the map has none.
+	hasBrackets := at < len(l.syntax) && (l.syntax[at] == '[' || l.syntax[at] == '{') // In [a: b], the map has none.
 	if len(n.Content) > 0 {
 		at = l.end(n.Content[len(n.Content)-1])
 	}
