@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"alsbot/internal/text/prose"
 )
 
 // This file names problems. A subject names one thing, and people can type it without quotes.
@@ -18,9 +20,11 @@ const (
 
 const subjectOfContact = wholeCluster + ":contact"
 
-// untypable matches the punctuation of ASCII that a shell or alsbot's parser may read, and the blanks, quotes and invisible characters
-// of any script.
-var untypable = regexp.MustCompile(`[^A-Za-z0-9._/@\x{80}-\x{10FFFF}-]+|[\pC\pZ\p{Pi}\p{Pf}„ˋ\x{FE00}-\x{FE0F}\x{FFFD}]+`)
+// punctuation matches the punctuation of ASCII that a shell or alsbot's parser may read, and the blanks and quotes of any script.
+var punctuation = regexp.MustCompile(`[^A-Za-z0-9._/@\x{80}-\x{10FFFF}-]|[\pC\pZ\p{Pi}\p{Pf}„ˋ\x{FFFD}]`)
+
+// isUntypable reports whether a character can't stand in a subject.
+func isUntypable(r rune) bool { return prose.Invisible(r) || punctuation.MatchString(string(r)) }
 
 // maxNameInSubject keeps a subject within what the parser accepts.
 const maxNameInSubject = 120
@@ -58,11 +62,22 @@ func withPart(subject, part string) string {
 }
 
 // plainWord replaces the characters that people can't type in a subject by hyphens, and trims hyphens from both ends.
-func plainWord(name string) string { return strings.Trim(untypable.ReplaceAllString(name, "-"), "-") }
+func plainWord(name string) string {
+	return strings.Trim(strings.Join(strings.FieldsFunc(name, isUntypable), "-"), "-")
+}
 
 // exactWord percent-encodes the characters that people can't type in a subject, as a URL does, so that no two names get the same word.
 func exactWord(name string) string {
-	return untypable.ReplaceAllStringFunc(name, func(match string) string {
-		return "%" + strings.ReplaceAll(fmt.Sprintf("% X", match), " ", "%")
-	})
+	var word strings.Builder
+	for character := range strings.SplitSeq(name, "") {
+		if !strings.ContainsFunc(character, isUntypable) {
+			word.WriteString(character)
+			continue
+		}
+
+		for _, b := range []byte(character) {
+			fmt.Fprintf(&word, "%%%02X", b)
+		}
+	}
+	return word.String()
 }

@@ -11,7 +11,8 @@ import (
 
 // FuzzSubjects checks that people can type the subject of any problem, and that the subject of some data stands for nothing else.
 func FuzzSubjects(f *testing.F) {
-	for _, name := range []string{"nginx runs", "商店 (PostgreSQL)", "/srv/a%20b", "/srv/$(x);\u202e\xff", "/srv/Ann’s “📷”", ""} {
+	for _, name := range []string{"nginx runs", "商店 (PostgreSQL)", "/srv/a%20b", "/srv/$(x);\u202e\xff", "/srv/Ann’s “📷”",
+		"a\u034f\u2800", ""} {
 		f.Add(name)
 	}
 
