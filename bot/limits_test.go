@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"alsbot/jobs/reply"
 )
@@ -16,7 +17,8 @@ func TestOnePersonsPressesAreLimited(t *testing.T) {
 		s.setOpenRequest()
 		s.waitAllSent()
 		m := s.ws.Messages(approve)[0]
-		for range 24 {
+		began := time.Now()
+		for range 40 {
 			if _, err := s.ws.PressOld(s.ctx, ann, m, "Approve"); err != nil {
 				t.Fatal(err)
 			}
@@ -34,7 +36,10 @@ func TestOnePersonsPressesAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.until("the other's press counts", func() bool { return slices.Contains(s.engine.presses(), "r1 true "+ben) })
-		if n := len(s.engine.presses()) - 1; n < 20 || n > 22 || said() != 1 {
+
+		// A person gets one more press every three seconds, so a slow machine lets more of them count.
+		most := 21 + int(time.Since(began)/(3*time.Second))
+		if n := len(s.engine.presses()) - 1; n < 20 || n > most || said() != 1 {
 			t.Errorf("%d presses counted, told %d times", n, said())
 		}
 	})
