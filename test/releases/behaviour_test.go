@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,16 +21,12 @@ func TestBehaviourStays(t *testing.T) {
 	now := behaviourOf(t, program, text(t, "../../config.example.yaml"))
 	now.defaults(t, todaysDefaults(t))
 	for _, fact := range lines(t, filepath.Join(lastRelease, "behaviour.txt")) {
-		if !now[fact] && !ofTheStoredRecord.MatchString(fact) {
+		if !now[fact] {
 			t.Errorf("no longer so: %s", fact)
 		}
 	}
 	t.Run("documented", func(t *testing.T) { now.coverDocuments(t) })
 }
-
-// ofTheStoredRecord matches what 1.6.0 has printed without documenting it, and what only looks documented, because a field elsewhere has
-// the same name. The data of a daily report and of an export had no documented field.
-var ofTheStoredRecord = regexp.MustCompile(`(\.run|\[\])\.cluster(\.asked|\.run| is object|$)|\.patch_count\.at|^json do (daily|export).*\.data\b`)
 
 // unverified is a procedure that changes something and has no proof of its effect, so its runs end as unconfirmed.
 const unverified = `procedures:
@@ -122,6 +117,9 @@ func (s *stage) problemsWithEveryField(f facts) {
 	s.check(s.Cluster.SetRole("10.0.0.12", "dea", "FATAL"))
 	s.cli("do", "status @prod")
 	s.observe(f, "problems")
+	_, status := s.cli("nagios", "roles", "--cluster", "prod")
+	f.add("nagios roles with a role that is down ends with %d", status)
+
 	s.check(s.Cluster.Fault("down@10.0.0.10", "yes"))
 	s.cli("do", "status @prod")
 	s.observe(f, "do", "mute cluster:contact --for 1d @prod")

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -69,6 +70,9 @@ func transient(path string) bool {
 		strings.HasSuffix(path, "/usr/bin") || strings.HasSuffix(path, "/home/bin") || base == "sbin"
 }
 
+// typeSocket stands for the socket of a simulated Docker, because tar has no type for sockets.
+const typeSocket = tar.TypeFifo
+
 // pack writes the place into an archive, whose time is that of the record.
 func (s *stage) pack(file string) {
 	f, err := os.Create(file)
@@ -90,6 +94,10 @@ func (s *stage) pack(file string) {
 		info, err := e.Info()
 		if err != nil {
 			return err
+		}
+		if info.Mode()&fs.ModeSocket != 0 {
+			name := strings.TrimPrefix(path, place+"/")
+			return w.WriteHeader(&tar.Header{Typeflag: typeSocket, Name: name, Mode: 0o660, ModTime: info.ModTime()})
 		}
 		target := ""
 		if info.Mode()&fs.ModeSymlink != 0 {
@@ -140,6 +148,8 @@ func unpack(t *testing.T, file string) (age time.Duration) {
 		switch h.Typeflag {
 		case tar.TypeDir:
 			fail(os.MkdirAll(path, 0o700))
+		case typeSocket:
+			fail(syscall.Mknod(path, syscall.S_IFSOCK|0o600, 0))
 		case tar.TypeSymlink:
 			fail(os.Symlink(h.Linkname, path))
 			continue

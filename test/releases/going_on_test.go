@@ -14,7 +14,7 @@ import (
 )
 
 // continued has the releases whose started runs go on.
-var continued = []string{"1.6.0", lastRelease}
+var continued = []string{"1.6.0", "2.0.0", lastRelease}
 
 // What was open when alsbot was updated goes on: approved commands, requests, and the commands that a recent release has started.
 // Those that an older one has started end as lost.
@@ -85,7 +85,7 @@ func (s *stage) endsForItsAge(id, state string) {
 	}
 }
 
-// mountAtBoot adds the disks of the open `relocate` requests to fstab. The fixtures have mounted them by hand, which alsbot now refuses.
+// mountAtBoot adds the disks of the open `relocate` requests to fstab. The older fixtures have mounted them by hand, which alsbot now refuses.
 func (s *stage) mountAtBoot() {
 	for _, ip := range []string{"10.0.0.11", "10.0.0.12"} {
 		s.check(s.Cluster.Mount(ip, "/mnt/ebs", &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}))

@@ -46,12 +46,12 @@ func TestTheWayBackOutlastsAnUpgrade(t *testing.T) {
 					t.Errorf("the series of %s is missing:\n%s", host, backups)
 				}
 			}
-			s.onWeb("restore latest --node web3", "succeeded", "/srv/shop")
+			s.onWeb("restore latest --of /srv/shop --node web3", "succeeded", "/srv/shop")
 		})
 	}
 }
 
-// The last release has written plain copies, and its config says nothing about encryption.
+// Release 1.6.0 has written plain copies, and its config says nothing about encryption.
 func TestPlainCopiesOutlastAnUpgrade(t *testing.T) {
 	sweep.Slow(t)
 	s := play(t, "1.6.0")
@@ -89,13 +89,37 @@ func TestPlainCopiesOutlastAnUpgrade(t *testing.T) {
 	s.onWeb("restore "+old[1], "succeeded", "/srv/shop")
 }
 
+// newWiki is the version of the image that the fixtures with stacks have installed on web1, and have taken back on web2.
+const newWiki = "2.5.0"
+
+// Release 2.0.0 has left a mute, an image that is held back, an old image for an undo, and encrypted copies.
+func TestImagesAndEncryptedCopiesOutlastAnUpgrade(t *testing.T) {
+	sweep.Slow(t)
+	s := play(t, "2.0.0")
+	s.start()
+
+	if problems, _ := s.cli("problems"); !regexp.MustCompile(`web3 is muted`).MatchString(problems) {
+		t.Errorf("the mute is missing:\n%s", problems)
+	}
+
+	if status, _ := s.cli("do", "stacks status --node web2 @web"); !strings.Contains(status, "held back") {
+		t.Errorf("the image isn't held back:\n%s", status)
+	}
+
+	s.onWeb("os undo "+s.runThat("os patch @web", "failed")+" --node web1", "succeeded", "nginx runs again")
+	s.onWeb("stacks undo "+s.runThat("stacks update @web", "succeeded")+" --node web1", "succeeded", scene.FirstWiki)
+
+	s.check(os.RemoveAll(s.Web.Path("web3", "/var/backups/alsbot")))
+	s.onWeb("restore latest --of /srv/shop --node web3", "succeeded", "/srv/shop")
+}
+
 // hasBaselineAndKeptPackages looks for the broken host's state in the store, with today's migrations and types.
 func (s *stage) hasBaselineAndKeptPackages() {
 	s.t.Helper()
 	for _, raw := range s.migrated(s.path("alsbot.db"))["machines.states"] {
 		var state machine.State
 		s.check(json.Unmarshal(raw, &state))
-		if state.Left.Baseline != nil && strings.Contains(fmt.Sprint(*state.Left.Baseline), "nginx") && len(state.Kept) == 2 {
+		if state.Left.Baseline != nil && strings.Contains(fmt.Sprint(*state.Left.Baseline), "nginx") && len(state.Kept) >= 2 {
 			return
 		}
 	}

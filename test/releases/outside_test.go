@@ -30,11 +30,6 @@ func TestOutsideStays(t *testing.T) {
 	s.start()
 	now := s.outside()
 
-	// These checks follow the list of problems: a request for the patches is open, and the copies aren't encrypted.
-	for was, is := range map[string]string{"patches ends with 2": "patches ends with 0", "alsbot ends with 0": "alsbot ends with 1"} {
-		now["nagios "+was] = now["nagios "+is]
-	}
-
 	// A command may have flags that it takes only on plain hosts.
 	for _, catalogue := range []model.Catalogue{builtin.Operations, builtin.Operations.For(model.HostsCluster)} {
 		for _, op := range catalogue {
@@ -174,7 +169,7 @@ func (s *stage) metrics(f facts) {
 
 // plugin adds what Nagios reads: the status and the names of the performance data.
 func (s *stage) plugin(f facts) {
-	for _, check := range []string{"backup", "patches", "roles", "alsbot", "nonsense"} {
+	for _, check := range []string{"backup", "patches", "roles", "alsbot", "health", "nonsense"} {
 		out, status := s.cli("nagios", check, "--cluster", "prod")
 		f.add("nagios %s ends with %d", check, status)
 		_, perf, _ := strings.Cut(out, "|")

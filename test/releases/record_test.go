@@ -52,7 +52,7 @@ func TestRecord(t *testing.T) {
 		s := &stage{t: t, program: old}
 		var err error
 		s.Scene, err = scene.Start(scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true,
-			Web: true, Sources: true})
+			Web: true, Sources: true, Stacks: true})
 		s.check(err)
 		t.Cleanup(s.close)
 		for _, c := range []*node.Cluster{s.Cluster, s.Fresh} {
@@ -146,10 +146,11 @@ func build(t *testing.T, commit string) string {
 }
 
 // configure writes the release's config: what the scene has, and more lines for prod and for all.
-func (s *stage) configure(scene, prod, keep, all string) {
-	text := strings.Replace(scene, "  - name: prod\n", "  - name: prod\n"+prod, 1)
-	text = strings.Replace(text, "/mnt/nas}", "/mnt/nas, fetch: "+s.path("copies")+", keep: {daily: "+keep+", weekly: 0, monthly: 0}}", 1)
-	text = strings.Replace(text, "[/srv/shop]}]", "[/srv/shop]}], fetch: "+s.path("copies"), 1)
+func (s *stage) configure(plain, prod, keep, all string) {
+	copies := scene.WithAgeKey(`age_recipients: [age1…], age_identity: "file:/etc/alsbot/backup.key", fetch: `) + s.path("copies")
+	text := strings.Replace(plain, "  - name: prod\n", "  - name: prod\n"+prod, 1)
+	text = strings.Replace(text, "/mnt/nas}", "/mnt/nas, "+copies+", keep: {daily: "+keep+", weekly: 0, monthly: 0}}", 1)
+	text = strings.Replace(text, "{compose: all}]", "{compose: all}], "+copies, 1)
 	text = strings.ReplaceAll(text, "    reads: channel\n", "") // a key that the first release doesn't have
 	s.check(os.WriteFile(s.Config, []byte(text+all), 0o600))
 }
@@ -173,6 +174,7 @@ func (s *stage) live() {
 	s.start()
 	s.past()
 	s.pastOnGroups()
+	s.pastOnStacks()
 	s.pastOnHosts()
 	s.kill()
 	s.configure(string(plain), "    windows: [\"Sun 04:00-04:01\"]\n", "1", "approval: {effects: [change, restart, destroy], expires_after: 24h}\n"+more)
@@ -254,6 +256,14 @@ func (s *stage) pastOnHosts() {
 	offer(node.Package{Name: "nginx", Installed: "1", Candidate: "2", Security: true, Bad: "2", Harm: "breaks=nginx"},
 		node.Package{Name: "openssl", Installed: "2", Candidate: "2"})
 	patch("failed")
+	s.tell("mute web3 --for 14d @web")
+}
+
+// pastOnStacks gives the wiki a new image, and takes that back on web2. So the image is held back, and web1 keeps the old one for an undo.
+func (s *stage) pastOnStacks() {
+	s.check(s.PublishImage(node.Image{Tag: scene.WikiImage, Version: newWiki, Schema: scene.WikiSchema}))
+	s.onWeb("stacks update", "succeeded", newWiki)
+	s.onWeb("stacks undo "+s.runThat("stacks update @web", "succeeded")+" --node web2", "succeeded", scene.FirstWiki)
 }
 
 // firstMember waits for the first run of a sequence, and returns its ID.
@@ -306,12 +316,9 @@ func (s *stage) lose() {
 // request in it, which moves when the fixture is played.
 func (s *stage) requests() {
 	for _, ip := range []string{"10.0.0.11", "10.0.0.12"} {
-		dir := s.Cluster.Path(ip, "/mnt/ebs")
-		s.check(os.MkdirAll(filepath.Join(dir, "data"), 0o755))
-		s.check(s.Cluster.Update(func(st *node.State) {
-			st.Nodes[ip].Mounts[dir] = &node.Mount{Device: "/dev/vdb", Type: "ext4", Options: "rw"}
-		}))
+		s.check(os.MkdirAll(s.Cluster.Path(ip, "/mnt/ebs/data"), 0o755))
 	}
+	s.mountAtBoot()
 	s.check(s.Fresh.SetRole("10.0.1.12", "dea", "STOPPED"))
 	s.reaches(s.ann(scene.Fresh, "start dea"), "awaiting_approval")
 	archives, err := filepath.Glob(s.Cluster.Path("10.0.0.11", "/mnt/nas") + "/*.tgz")
