@@ -38,8 +38,8 @@ func TestTheScreensOfABadDay(t *testing.T) {
 	}{
 		{"status", "needs you", []string{"1 of 3 hosts", "nginx failed after the update", "still drained", "works", "Undo on web1"}},
 		{"nodes", "(web)", []string{"nginx failed after the update", "Undo on web1"}},
-		{"backups", "has no copy", []string{"1 of 5 backups", "/srv/shop on web3", "1 copy", "Copy backup"}},
-		{"schedule list", "one schedule", []string{"weekly", "if approved"}},
+		{"backups", "have no copy", []string{"2 of 8 backups", "/srv/shop on web3", "1 copy", "Copy backup"}},
+		{"schedule list", "2 schedules", []string{"weekly", "if approved"}},
 	} {
 		f.say("/als " + screen.command + " @web")
 		text := f.fitsOneScreen(screen.mark, "bad day, "+screen.command)

@@ -21,7 +21,7 @@ func TestABadUpdateIsUndone(t *testing.T) {
 	f.become(scene.Ann, inWeb)
 	f.say("/als os patch @web")
 	f.become(scene.Bob, inWeb)
-	f.newestWith("Checks services, ports", "bad update, request")
+	f.newestWith("Checks services, containers, ports", "bad update, request")
 	f.approveIn(inWeb, "@web")
 	f.become(scene.Ann, inWeb)
 	f.has(f.fitsOneScreen("Undo on web1", "bad update, failure"),

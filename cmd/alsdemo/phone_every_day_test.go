@@ -34,8 +34,10 @@ func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 			f.message("backups verified", "took ")
 			f.say("/als find index --node web1")
 			f.fitsOneScreen("1 file matches", name("find"))
+			lastChange := "can be undone"
 			if hasStacks {
 				f.updateTheWiki(name)
+				lastChange = "ran stacks update"
 			}
 			f.say("/als os patch --node web1,web3")
 			f.message("Expect ", "Approve with a comment")
@@ -50,7 +52,7 @@ func TestTheScreensOfEveryDayFitAPhone(t *testing.T) {
 				{"backups @web", "Last 14 nights"},
 				{"os patch", "needs a cluster"},
 				{"runs", "To see one"},
-				{"undo", "can be undone"},
+				{"undo", lastChange},
 				{"help", "every day"},
 			} {
 				f.say("/als " + screen.command)
