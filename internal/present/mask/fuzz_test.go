@@ -44,3 +44,10 @@ func FuzzMask(f *testing.F) {
 		}
 	})
 }
+
+func TestALinkDoesNotShowItsLogin(t *testing.T) {
+	const link = "\x1b]8;;https://ann:Zq7hunter2@example.com/\x1b\\the shop\x1b]8;;\x1b\\"
+	if shown := mask.NewCleaner().Secrets(link); shown != "the shop" {
+		t.Errorf("the link is shown as %q", shown)
+	}
+}

@@ -39,8 +39,10 @@ func (c Cleaner) maskPart(multiline *multilineSecrets, s string) string {
 	if masked := c.secrets.mask(multiline, plain); masked != plain {
 		return masked
 	}
-	if plain != s { // A control sequence may contain a secret, as the address of a link does.
-		return c.secrets.maskKnown(s)
+
+	// A control sequence may contain a secret, as the address of a link does. The text then loses its control sequences.
+	if plain != s && maskPatterns(c.secrets.maskKnown(s)) != s {
+		return plain
 	}
 	return s
 }
