@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,7 +40,7 @@ func backups(b *testing.B, f *figures) {
 		run := func(to, key string) (rate, grew float64) {
 			must(b, os.MkdirAll(filepath.Join(dir, to), 0o700))
 			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__FETCH", filepath.Join(dir, to))
-			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__ENCRYPT", "false")
+			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__ENCRYPT", strconv.FormatBool(key != ""))
 			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__AGE_RECIPIENTS", key)
 			syscall.Sync() // nobody waits for what another has written
 			h.start()

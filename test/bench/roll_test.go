@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -115,6 +116,11 @@ func rollWithComparison(b *testing.B, f *figures) {
 func rollOfManyHosts(b *testing.B, f *figures) {
 	program := filepath.Join(b.TempDir(), "crowds")
 	timeOf(b, exec.Command("go", "test", "-c", "-vet=off", "-o", program, "../simulated/crowds"))
+
+	// Linux counts this process's peak of memory as that of its child too, so the peak of the earlier parts has to go.
+	debug.FreeOSMemory()
+	must(b, os.WriteFile("/proc/self/clear_refs", []byte("5"), 0o600))
+
 	roll := func(hosts int) (processor, memory float64) {
 		cmd := exec.Command(program, "-test.run", "^TestARollOfManyHosts$", "-hosts", fmt.Sprint(hosts))
 		cmd.Env = append(os.Environ(), "GOGC=100")
