@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -46,6 +47,7 @@ func (s *server) confine(command string) string {
 	command = strings.NewReplacer(" var/lib/docker/", " "+s.place+"/var/lib/docker/", ":-/var/lib/docker", ":-"+s.place+"/var/lib/docker",
 		url.QueryEscape(StacksDir), url.QueryEscape(s.place+StacksDir),
 		"="+StacksDir[1:], "="+s.place[1:]+StacksDir).Replace(command)
+	command = restoredLink.ReplaceAllStringFunc(command, s.confineLink)
 
 	return rewritePaths(command, func(before, path string) (insert string, skip int) {
 		for _, dir := range []string{"/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"} {
@@ -61,6 +63,19 @@ func (s *server) confine(command string) string {
 		}
 		return insert, 0
 	})
+}
+
+// restoredLink matches the argument by which a restore makes a link, up to the link's target.
+var restoredLink = regexp.MustCompile(`\blink=%2F[^:\s]*`)
+
+// confineLink keeps a restored link off the real machine. To a backup, each rewritten path looks like a link into the node's directory.
+func (s *server) confineLink(argument string) string {
+	path, err := url.QueryUnescape(strings.TrimPrefix(argument, "link="))
+	if err != nil || !s.owns(path) {
+		return argument
+	}
+
+	return "link=" + url.QueryEscape(s.root+path)
 }
 
 // owns reports whether a text begins with a path that stands for one of the node's own files.

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,6 +33,21 @@ func TestCommandsThatChangeTheRealMachineAreOutOfReach(t *testing.T) {
 				t.Errorf("%s leads to %s: %v", name, path, err)
 			}
 		}
+	}
+}
+
+func TestARestoredLinkStaysOnItsNode(t *testing.T) {
+	c := start(t, node.Options{Hosts: true})
+	client := dial(t, c, "web1")
+	elsewhere := t.TempDir()
+
+	for link, confined := range map[string]string{
+		"/srv/shop":        c.Path("web1", "/srv/shop"),
+		"/var/www/uploads": c.Path("web1", "/var/www/uploads"),
+		elsewhere:          elsewhere,
+	} {
+		out, _ := exec(t, client, "echo link="+url.QueryEscape(link)+":%2Ftarget", "")
+		want(t, out, "link="+url.QueryEscape(confined)+":%2Ftarget\n")
 	}
 }
 
