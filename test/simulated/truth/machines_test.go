@@ -139,6 +139,9 @@ const (
 	patches part = "patches"
 )
 
+var lacksUpdate = &flaw{text: "lacks a security update", part: patches, ofSystem: true, shownBy: []kind{updateReading},
+	has: func(s state) bool { return len(s.updates()) > 0 }}
+
 var flaws = []*flaw{
 	{text: "is down", part: service, shownBy: []kind{noAnswer}, has: func(s state) bool { return s.down }},
 	{text: "is unhealthy", part: service, shownBy: []kind{healthCheck}, has: func(s state) bool { return s.sick }},
@@ -148,8 +151,7 @@ var flaws = []*flaw{
 	{text: "needs a reboot", part: patches, ofSystem: true, shownBy: []kind{aptReading}, has: func(s state) bool { return s.needsReboot }},
 	{text: "runs old code", part: patches, ofSystem: true, shownBy: []kind{aptReading},
 		has: func(s state) bool { return len(s.oldCode) > 0 }},
-	{text: "lacks a security update", part: patches, ofSystem: true, shownBy: []kind{updateReading},
-		has: func(s state) bool { return len(s.updates()) > 0 }},
+	lacksUpdate,
 	{text: "lacks a patch", part: patches, ofKato: true, shownBy: []kind{patchReading},
 		has: func(s state) bool { return len(s.unpatched) > 0 }},
 	{text: "has a patched role that wasn't restarted", part: patches, ofKato: true, has: func(s state) bool { return len(s.stale) > 0 }},

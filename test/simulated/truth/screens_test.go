@@ -6,9 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/internal/health/problem"
 	"alsbot/internal/health/report"
 	"alsbot/internal/model"
 	"alsbot/internal/runs"
+	"alsbot/sim/bubble"
 	"alsbot/sim/scene"
 )
 
@@ -52,11 +54,33 @@ func (w *week) checkScreens() {
 				w.wrong("`clusters` shows @%s as green, but %s %s", c.name, d.machine, d.flaw.text)
 			}
 			parts := map[part]report.Part{service: health.Roles, patches: health.Patches}
-			if parts[d.flaw.part].State == report.Good {
+			if parts[d.flaw.part].State == report.Good && !w.isHeldBackOnPlan(d, health.List) {
 				w.wrong("the part %s of the health of @%s is good, but %s %s", d.flaw.part, c.name, d.machine, d.flaw.text)
 			}
 		}
 	}
+}
+
+// isHeldBackOnPlan reports whether a machine lacks only updates that a failed host has got, and the list says that they are on plan.
+// Such updates wait for a good version, which needs nobody.
+func (w *week) isHeldBackOnPlan(d denial, list problem.List) bool {
+	isOnPlan := slices.ContainsFunc(list.At(problem.OnPlan).All, func(p problem.Problem) bool { return p.Kind == problem.Updates })
+	if d.flaw != lacksUpdate || !isOnPlan {
+		return false
+	}
+
+	now := time.Now()
+	for _, name := range w.wire.stateAt(d.machine, now).updates() {
+		hasGotIt := func(m *machine) bool {
+			lackedIt := w.wire.wasEver(m, bubble.Monday, now, func(s state) bool { return slices.Contains(s.updates(), name) })
+			return lackedIt && !slices.Contains(w.wire.stateAt(m, now).updates(), name)
+		}
+		if !slices.ContainsFunc(w.failedHosts(), hasGotIt) {
+			return false
+		}
+	}
+
+	return true
 }
 
 // look has Ann check a cluster, which makes all parts of its health known.
